@@ -13,7 +13,7 @@
 #include <numeric>
 #include <random>
 
-namespace dunlin::testkit {
+namespace dunlin::testkit::rows_test {
 namespace {
 
 using listed_rows = std::vector<std::pair<std::string, std::string>>;
@@ -395,4 +395,4 @@ TEST_F(RowsInMemory, FilesWhoseRowsWereOnlyInMemorySurviveACrashOfAllReplicas) {
 }
 
 }  // namespace
-}  // namespace dunlin::testkit
+}  // namespace dunlin::testkit::rows_test

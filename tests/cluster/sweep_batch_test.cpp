@@ -3,7 +3,7 @@
 #include "messages/release.hpp"
 #include "tests/unit/collector/collector_fixture.hpp"
 
-namespace dunlin::testing_collector {
+namespace dunlin::testing_collector::sweep_batch_test {
 namespace {
 
 struct BatchedSweep : Collector {
@@ -126,4 +126,4 @@ TEST_F(BatchedSweep, TheTickOfABatchShowsLaterThatThePartitionWentBack) {
 }
 
 }  // namespace
-}  // namespace dunlin::testing_collector
+}  // namespace dunlin::testing_collector::sweep_batch_test

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <boost/json.hpp>
 
-namespace dunlin::assembly {
+namespace dunlin::assembly::traffic_history_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -61,4 +61,4 @@ TEST(NodeHistory, TheGrowthIsThatOfTheLastDay) {
 }
 
 }  // namespace
-}  // namespace dunlin::assembly
+}  // namespace dunlin::assembly::traffic_history_test

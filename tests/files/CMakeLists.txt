@@ -1,6 +1,6 @@
-dunlin_test(test_files NODE SOURCES cache_test.cpp cluster_test.cpp gateways_test.cpp load_test.cpp s3_test.cpp spread_test.cpp LINK dunlin::trials)
+dunlin_test(test_files NODE GROUP files SOURCES cache_test.cpp cluster_test.cpp gateways_test.cpp load_test.cpp s3_test.cpp spread_test.cpp LINK dunlin::trials)
 dunlin_test(test_nfs SOURCES posix_test.cpp protocol_test.cpp versions_test.cpp LINK dunlin::trials)
-dunlin_test(test_file_costs NODE SOURCES costs_test.cpp patches_test.cpp LINK dunlin::trials)
+dunlin_test(test_file_costs NODE GROUP files SOURCES costs_test.cpp patches_test.cpp LINK dunlin::trials)
 foreach(folder access limits self_service snapshots state)
   add_subdirectory(${folder})
 endforeach()

@@ -2,8 +2,7 @@ dunlin_library(fuzz_targets COLD
   SOURCES chunks.cpp form.cpp http.cpp nfs.cpp policy.cpp query.cpp signature.cpp targets.cpp xml.cpp
   LINK dunlin::fake_world dunlin::local_files dunlin::management dunlin::request_tracker)
 
-dunlin_test(test_fuzz SOURCES corpus_test.cpp LINK dunlin::fuzz_targets)
-target_compile_definitions(test_fuzz PRIVATE DUNLIN_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+dunlin_test(test_fuzz GROUP gateway SOURCES corpus_test.cpp LINK dunlin::fuzz_targets)
 
 if(DUNLIN_FUZZ)
   add_executable(dunlin-fuzz main.cpp)

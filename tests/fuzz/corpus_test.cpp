@@ -16,7 +16,7 @@ constexpr int mutations = 20'000;
 
 /// An input a line, with percent escapes; a line that begins with '#' is a comment.
 std::vector<std::string> corpus_of(const target& which) {
-  std::ifstream file(DUNLIN_CORPUS "/" + std::string(which.name) + ".txt");
+  std::ifstream file(DUNLIN_SOURCE_DIR "/tests/fuzz/corpus/" + std::string(which.name) + ".txt");
   std::vector<std::string> all;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with('#')) continue;

@@ -1,2 +1,1 @@
-set(sources faults_test.cpp rules_test.cpp)
-dunlin_test(test_importing NODE SOURCES ${sources} LINK dunlin::trials dunlin::importing ALONE ${sources})
+dunlin_test(test_importing NODE GROUP placement SOURCES faults_test.cpp rules_test.cpp LINK dunlin::trials dunlin::importing)

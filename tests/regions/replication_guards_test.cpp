@@ -10,7 +10,7 @@
 
 #include <boost/json.hpp>
 
-namespace dunlin::testkit {
+namespace dunlin::testkit::replication_guards_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -598,4 +598,4 @@ TEST(ReplicaStamps, AJumpOfTheClocksLeavesNoFutureDateOnAKeyOrItsReplica) {
 }
 
 }  // namespace
-}  // namespace dunlin::testkit
+}  // namespace dunlin::testkit::replication_guards_test

@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-namespace dunlin::testkit {
+namespace dunlin::testkit::kms_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -511,4 +511,4 @@ TEST(KmsSettings, NewBucketsAreEncryptedIfTheOperatorSaysSo) {
 }
 
 }  // namespace
-}  // namespace dunlin::testkit
+}  // namespace dunlin::testkit::kms_test

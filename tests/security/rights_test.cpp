@@ -8,7 +8,7 @@
 #include "tests/trials/backup_workload.hpp"
 #include "tests/trials/events/event_ledger.hpp"
 
-namespace dunlin::testkit {
+namespace dunlin::testkit::rights_test {
 namespace {
 
 using testing::Contains;
@@ -497,4 +497,4 @@ TEST(RightsOfTargets, ATargetThatHasPassedToAnotherAccountGetsNoEventsOfFormerRu
 }
 
 }  // namespace
-}  // namespace dunlin::testkit
+}  // namespace dunlin::testkit::rights_test

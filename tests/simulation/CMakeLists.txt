@@ -1,2 +1,2 @@
 #Clients, balancers and access nodes, on virtual time.
-dunlin_test(test_balance_simulation NODE SOURCES balance_test.cpp move_test.cpp LINK dunlin::trials)
+dunlin_test(test_balance_simulation NODE GROUP clients SOURCES balance_test.cpp move_test.cpp LINK dunlin::trials)

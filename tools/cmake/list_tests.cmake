@@ -22,9 +22,7 @@ function(list_tests name program entries)
     if(filter)
       string(REPLACE ".*" "" entry ${name}.${filter})
       add_test(${entry} ${program} --gtest_filter=${filter} --gtest_brief=1)
-      # Large pages: a virtual cluster fills a hundred megabytes within a second.
-      set_tests_properties(${entry} PROPERTIES LABELS ${name} PROCESSORS 2
-        ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")
+      set_tests_properties(${entry} PROPERTIES LABELS ${name} PROCESSORS 2)
     endif()
   endforeach()
 endfunction()

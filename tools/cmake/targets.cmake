@@ -20,11 +20,14 @@ function(dunlin_headers name)
     <optional> <random> <ranges> <set> <string> <thread> <variant> <vector> <boost/system/result.hpp> <fmt/format.h> ${ARG_HEADERS})
 endfunction()
 
-# dunlin_sources(TARGET SOURCES… [ALONE sources…]): adds sources, and divides all of the target's into units of equal size.
+# dunlin_sources(TARGET SOURCES… [FILES_MAX n] [ALONE sources…]): adds sources, and divides all of the target's into equal units.
 # Most of a compiler's time goes into headers and templates, which the files of a unit share.
 function(dunlin_sources target)
-  cmake_parse_arguments(ARG "" "" "ALONE" ${ARGN})
+  cmake_parse_arguments(ARG "" "FILES_MAX" "ALONE" ${ARGN})
   set(files_max 20)
+  if(ARG_FILES_MAX)
+    set(files_max ${ARG_FILES_MAX})
+  endif()
   target_sources(${target} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
   if(ARG_ALONE)
     set_source_files_properties(${ARG_ALONE} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

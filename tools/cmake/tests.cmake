@@ -1,23 +1,29 @@
 # The functions that declare GoogleTest programs.
 
-# dunlin_test(NAME [LEAN|NODE] SOURCES… LINK targets… [ALONE sources…]): tests for the next dunlin_test_program.
-# A test is compiled with the options of its precompiled header (tests/CMakeLists.txt).
+# dunlin_test(NAME [LEAN|NODE] [GROUP name] SOURCES… LINK targets…): tests for the next dunlin_test_program. A test is compiled
+# with the options of its precompiled header (tests/CMakeLists.txt). The tests of a GROUP share that header and their units.
 function(dunlin_test name)
-  cmake_parse_arguments(ARG "LEAN;NODE" "" "SOURCES;LINK;ALONE" ${ARGN})
-  add_library(${name} OBJECT)
-  dunlin_sources(${name} ${ARG_SOURCES} ALONE ${ARG_ALONE})
-  target_link_libraries(${name} PUBLIC dunlin_options ${ARG_LINK} GTest::gtest GTest::gmock)
+  cmake_parse_arguments(ARG "LEAN;NODE" "GROUP" "SOURCES;LINK" ${ARGN})
+  if(ARG_GROUP)
+    set(name test_${ARG_GROUP}_group)
+  endif()
   set(headers dunlin_test_headers)
   if(ARG_LEAN)
     set(headers dunlin_lean_test_headers)
   elseif(ARG_NODE)
     set(headers dunlin_node_test_headers)
   endif()
-  get_target_property(options ${headers} COMPILE_OPTIONS)
-  target_compile_options(${name} PRIVATE ${options})
-  target_precompile_headers(${name} REUSE_FROM ${headers})
-  set_target_properties(${name} PROPERTIES DUNLIN_LEAN ${ARG_LEAN})
-  set_property(GLOBAL APPEND PROPERTY DUNLIN_UNLINKED_TESTS ${name})
+  if(NOT TARGET ${name})
+    add_library(${name} OBJECT)
+    get_target_property(options ${headers} COMPILE_OPTIONS)
+    target_compile_options(${name} PRIVATE ${options})
+    target_compile_definitions(${name} PRIVATE DUNLIN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+    target_precompile_headers(${name} REUSE_FROM ${headers})
+    set_target_properties(${name} PROPERTIES DUNLIN_LEAN ${ARG_LEAN})
+    set_property(GLOBAL APPEND PROPERTY DUNLIN_UNLINKED_TESTS ${name})
+  endif()
+  dunlin_sources(${name} ${ARG_SOURCES} FILES_MAX 24)
+  target_link_libraries(${name} PUBLIC dunlin_options ${ARG_LINK} GTest::gtest GTest::gmock)
 endfunction()
 
 # dunlin_test_program(NAME SUITES|CASES [LEAN]): links the tests that are in no program yet, or only the LEAN ones, as
@@ -42,6 +48,9 @@ function(dunlin_test_program name entries)
   add_dependencies(quick_tests ${program})
   dunlin_link(${program} ${libraries} GTest::gtest_main)
   target_sources(${program} PRIVATE ${objects})
+  if(NOT DUNLIN_SANITIZE)  # A simulation is a sixth faster with it.
+    target_link_libraries(${program} PRIVATE PkgConfig::TCMALLOC)
+  endif()
 
   set(script ${CMAKE_CURRENT_BINARY_DIR}/${program}.cmake)
   file(GENERATE OUTPUT ${script} CONTENT

@@ -5,7 +5,7 @@
 #include "tests/files/cluster_fixture.hpp"
 #include "tests/files/local_fixture.hpp"
 
-namespace dunlin::testkit {
+namespace dunlin::testkit::closes_test {
 
 namespace {
 
@@ -466,4 +466,4 @@ TEST(ClosesThatWait, WithAnEventRule) {
   EXPECT_THAT(world.heard(), ElementsAre("reported ObjectCreated:Put"));
 }
 
-}  // namespace dunlin::testkit
+}  // namespace dunlin::testkit::closes_test

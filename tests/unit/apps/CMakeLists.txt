@@ -1,13 +1,12 @@
-dunlin_test(test_cluster_files SOURCES balance_status_test.cpp ballast_test.cpp cluster_files_test.cpp founding_mark_test.cpp incarnation_test.cpp node_status_test.cpp secret_delivery_test.cpp seed_test.cpp
+dunlin_test(test_cluster_files GROUP assembly SOURCES balance_status_test.cpp ballast_test.cpp cluster_files_test.cpp founding_mark_test.cpp incarnation_test.cpp node_status_test.cpp secret_delivery_test.cpp seed_test.cpp
   LINK dunlin::cluster_files dunlin::node dunlin::node_status dunlin::sim_disk Boost::json)
 # What was founded, and what a node's disk keeps of it.
-dunlin_test(test_home SOURCES find_layout_test.cpp home_test.cpp layout_file_test.cpp layout_test.cpp whole_file_test.cpp
+dunlin_test(test_home GROUP assembly SOURCES find_layout_test.cpp home_test.cpp layout_file_test.cpp layout_test.cpp whole_file_test.cpp
   LINK dunlin::node dunlin::layout dunlin::crypto dunlin::sim_disk)
-dunlin_test(test_admin SOURCES admin_balance_test.cpp admin_http_test.cpp admin_test.cpp LINK dunlin::admin dunlin::sim_http)
+dunlin_test(test_admin GROUP assembly SOURCES admin_balance_test.cpp admin_http_test.cpp admin_test.cpp LINK dunlin::admin dunlin::sim_http)
 dunlin_test(test_commands
   SOURCES apply_plan_test.cpp balance_view_test.cpp cache_view_test.cpp card_test.cpp cluster_view_test.cpp coherence_test.cpp completion_test.cpp disk_protection_test.cpp follow_test.cpp help_test.cpp jobs_view_test.cpp kubernetes_plan_test.cpp launch_test.cpp log_rotation_test.cpp process_test.cpp restart_policy_test.cpp rollout_test.cpp room_view_test.cpp secret_files_test.cpp access_view_test.cpp
-  LINK dunlin::commands ALONE cluster_view_test.cpp coherence_test.cpp disk_protection_test.cpp)
-target_compile_definitions(test_commands PRIVATE DUNLIN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  LINK dunlin::commands)
 
 # The same commands over nodes that only answer /status: supervision proven apart from the cluster.
 add_executable(fake_dunlin fake_dunlin.cpp)

@@ -59,7 +59,7 @@ admission_actor::behavior_type paper_admission(admission_actor::pointer) {
           }};
 }
 
-struct AdminBalance : testing::Test {
+struct AdminBalance : ::testing::Test {
   support::virtual_system world;
   metrics counts;
   paper_root root;

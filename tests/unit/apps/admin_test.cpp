@@ -37,7 +37,7 @@ coherence_sampler_actor::behavior_type fake_sampler(coherence_sampler_actor::poi
           }};
 }
 
-struct Admin : testing::Test {
+struct Admin : ::testing::Test {
   support::virtual_system world;
   metrics counts;
   v1::NodeStatus status;

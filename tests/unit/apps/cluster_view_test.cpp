@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 #include <boost/json.hpp>
 
+namespace cluster_view_test {
+
 using namespace dunlin;
 using commands::verdict;
 using ::testing::AllOf;
@@ -237,3 +239,5 @@ TEST(ClusterView, ABalancerAndAnAccessNodeServeWithoutADirectEndpoint) {
   EXPECT_THAT(commands::to_text(view), HasSubstr("http://127.0.0.1:7105"));
   EXPECT_THAT(commands::to_json(view), HasSubstr("\"balancer\":\"http://127.0.0.1:7105\""));
 }
+
+}  // namespace cluster_view_test

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+namespace coherence_test {
+
 using namespace dunlin;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -91,3 +93,5 @@ TEST(CoherenceView, MergesTheNodesIntoOneObject) {
   EXPECT_THAT(text, HasSubstr(R"({"name":"n2","error":"timed out"})"));
   EXPECT_THAT(text, HasSubstr(R"("deaths_total":{"expiry":1,"gap":2})"));
 }
+
+}  // namespace coherence_test

@@ -12,6 +12,8 @@
 
 #include <fstream>
 
+namespace disk_protection_test {
+
 namespace {
 
 using namespace dunlin;
@@ -143,3 +145,5 @@ TEST(DiskProtection, AMachineStopsWithAllItsDisks) {
   EXPECT_THAT(can_stop(view, {code}, "n2").outages,
               testing::ElementsAre(testing::HasSubstr("needs the machine n2")));
 }
+
+}  // namespace disk_protection_test

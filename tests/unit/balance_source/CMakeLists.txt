@@ -1,1 +1,1 @@
-dunlin_test(test_balance_source SOURCES balance_source_test.cpp LINK dunlin::balance_source dunlin::topology)
+dunlin_test(test_balance_source GROUP admission SOURCES balance_source_test.cpp LINK dunlin::balance_source dunlin::topology)

@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 #include <caf/all.hpp>
 
+namespace coherence_sampler_test {
+
 using namespace dunlin;
 using namespace std::chrono_literals;
 
@@ -104,3 +106,5 @@ TEST_F(CoherenceSampler, X2ALeaderThatDoesNotSayIsNoSample) {
   EXPECT_EQ(report().samples, 0u);
   EXPECT_EQ(report().unanswered, 2u);
 }
+
+}  // namespace coherence_sampler_test

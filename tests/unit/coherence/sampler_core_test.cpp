@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+namespace sampler_core_test {
+
 using namespace dunlin;
 using namespace std::chrono_literals;
 using core = sampler_core;
@@ -78,3 +80,5 @@ TEST_F(SamplerCore, X2NoMoreAreAskedForThanTheBounds) {
   EXPECT_TRUE(sampler.on_sample(6s, {{"user", 1}, 1, 5s, 1s}));
   EXPECT_FALSE(sampler.on_answer(7s, 77, {9, 10s, 60s}));  // of nobody
 }
+
+}  // namespace sampler_core_test

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+namespace plan_test {
+
 using namespace dunlin;
 using namespace dunlin::collector;
 
@@ -197,3 +199,5 @@ TEST(Deletions, OnlyOldOnesAreResumed) {
   for (const auto& one : listed.buckets())
     EXPECT_EQ(is_half_deleted(one, 100), one.name() == "b100") << one.name();
 }
+
+}  // namespace plan_test

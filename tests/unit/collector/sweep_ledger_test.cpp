@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+namespace sweep_ledger_test {
+
 using namespace dunlin;
 using namespace dunlin::collector;
 using namespace std::chrono_literals;
@@ -354,3 +356,5 @@ TEST_F(SweepLedger, RemembersNoMoreThanItMayAndStillFreesAll) {
   }
   EXPECT_EQ(freed, 90u);
 }
+
+}  // namespace sweep_ledger_test

@@ -1,1 +1,1 @@
-dunlin_test(test_discovery LEAN SOURCES discovery_core_test.cpp neighbours_test.cpp LINK dunlin::discovery_core fmt::fmt)
+dunlin_test(test_discovery LEAN GROUP caches SOURCES discovery_core_test.cpp neighbours_test.cpp LINK dunlin::discovery_core fmt::fmt)

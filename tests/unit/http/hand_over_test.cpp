@@ -2,6 +2,8 @@
 // state that a connection can be in.
 #include "tests/unit/http/hand_over_fixture.hpp"
 
+namespace hand_over_test {
+
 using namespace dunlin;
 using namespace dunlin::tests;
 using testing::EndsWith;
@@ -392,3 +394,5 @@ TEST_P(AnyHandOver, EveryRequestIsAnsweredOnceAndInOrder) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, AnyHandOver, testing::Range(1, 11));
+
+}  // namespace hand_over_test

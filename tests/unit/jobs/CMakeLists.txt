@@ -1,1 +1,1 @@
-dunlin_test(test_jobs SOURCES cores_test.cpp runner_test.cpp LINK dunlin::jobs)
+dunlin_test(test_jobs GROUP runtime SOURCES cores_test.cpp runner_test.cpp LINK dunlin::jobs)

@@ -9,6 +9,8 @@
 #include <atomic>
 #include <vector>
 
+namespace tls_bulk_test {
+
 using namespace dunlin;
 using namespace dunlin::links;
 using namespace dunlin::tests;
@@ -507,3 +509,5 @@ TEST_F(ScriptedPeer, APeerThatDoesNotAnswerTheOfferIsUnavailable) {
   ASSERT_TRUE(answered(1));
   EXPECT_EQ(answers[0].error(), ec::unavailable);
 }
+
+}  // namespace tls_bulk_test

@@ -2,6 +2,8 @@
 
 #include "tests/unit/links/two_nodes.hpp"
 
+namespace tls_session_test {
+
 using namespace dunlin;
 using namespace dunlin::sockets;
 using namespace dunlin::tests;
@@ -104,3 +106,5 @@ TEST_F(TlsSession, BreaksOnAByteThatWasChangedOnTheWay) {
   EXPECT_EQ(read_all(server, last), "");
   EXPECT_EQ(last, state::broken);
 }
+
+}  // namespace tls_session_test

@@ -6,6 +6,8 @@
 
 #include <vector>
 
+namespace tls_wire_test {
+
 using namespace dunlin;
 using namespace dunlin::links;
 using namespace dunlin::tests;
@@ -311,3 +313,5 @@ TEST_F(TlsWire, RefusesABundleThatDoesNotFit) {
   broken.identity->key = of("n1").key;
   EXPECT_EQ(make_tls_wire(broken, counts).error(), ec::damaged);
 }
+
+}  // namespace tls_wire_test

@@ -4,6 +4,8 @@
 
 #include <vector>
 
+namespace sample_gate_test {
+
 using namespace dunlin;
 using time_type = sample_gate::time;
 
@@ -34,3 +36,5 @@ TEST(SampleGate, X2TheyAreSpreadOverTheSecond) {
     if (gate.passes(time_type{ms}) && ms >= 2000) at.push_back(ms);
   EXPECT_EQ(at, (std::vector<int>{2000, 2250, 2500, 2750}));
 }
+
+}  // namespace sample_gate_test

@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+namespace replica_releases_test {
+
 using namespace dunlin;
 using namespace dunlin::testing_partition;
 using namespace std::chrono_literals;
@@ -96,3 +98,5 @@ TEST_F(ReplicaReleases, ALeaderThatHoldsOtherRowsGivesWayAndTakesThoseOfTheOther
   cluster->advance(60s);
   EXPECT_EQ(rows_of(*store(wrong))[static_cast<std::size_t>(table::objects)], objects);
 }
+
+}  // namespace replica_releases_test

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+namespace cut_choice_test {
+
 using namespace dunlin;
 using namespace dunlin::steward;
 
@@ -61,3 +63,5 @@ TEST(CutChoice, Q3LoadIsCutOnlyWhereBothSidesKeepSome) {
   EXPECT_EQ(middle_of_use(counting), std::nullopt);
   EXPECT_EQ(middle_of_use(on_one), std::nullopt);
 }
+
+}  // namespace cut_choice_test

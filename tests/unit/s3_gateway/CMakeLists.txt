@@ -9,6 +9,6 @@ dunlin_test(test_s3_core
     upgrade_test.cpp quota_test.cpp small_bodies_test.cpp acl_test.cpp website_test.cpp exact_answers_test.cpp hasher_core_test.cpp
   LINK dunlin::fake_world)
 
-dunlin_test(test_s3_gateway
+dunlin_test(test_s3_gateway GROUP gateway
   SOURCES request_test.cpp
   LINK dunlin::s3_gateway dunlin::near_cache dunlin::access_node dunlin::fake_world)

@@ -8,7 +8,7 @@
 
 #include <random>
 
-namespace dunlin::simulation {
+namespace dunlin::simulation::sim_stream_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -366,4 +366,4 @@ TEST(SimStreams, TheSameSeedGivesTheSameHistory) {
 }
 
 }  // namespace
-}  // namespace dunlin::simulation
+}  // namespace dunlin::simulation::sim_stream_test

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace dunlin {
+namespace dunlin::ticket_table_test {
 
 using namespace std::chrono_literals;
 
@@ -86,4 +86,4 @@ TEST(TicketTable, IsBounded) {
   EXPECT_TRUE(tickets.add("c", grant(transfer_kind::write, 0, 1), 60s, 60s));
 }
 
-}  // namespace dunlin
+}  // namespace dunlin::ticket_table_test

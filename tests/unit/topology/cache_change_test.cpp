@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+namespace cache_change_test {
+
 using namespace dunlin;
 using namespace std::chrono_literals;
 using words = std::map<std::string, std::string>;
@@ -78,3 +80,5 @@ TEST(CacheChange, AValidatedCacheMayHaveAnyBound) {
       topology::read_cache_change({}, "bucket", {{"mode", "validated"}, {"staleness_max", "300ms"}})
           .read);
 }
+
+}  // namespace cache_change_test

@@ -3,7 +3,7 @@
 #include "runtime/storage/memory_store.hpp"
 #include "tests/unit/partition/machine/root_fixture.hpp"
 
-namespace dunlin::testing_machine {
+namespace dunlin::testing_machine::directory_test {
 
 namespace {
 
@@ -259,4 +259,4 @@ TEST_F(Directory, ARegionWithOlderKnowledgeFindsTheNamesThatItHasNoRowFor) {
   EXPECT_FALSE(home.bucket("lost"));
 }
 
-}  // namespace dunlin::testing_machine
+}  // namespace dunlin::testing_machine::directory_test

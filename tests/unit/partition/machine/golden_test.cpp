@@ -32,7 +32,7 @@ std::string unhex(const std::string& text) {
 }
 
 lines read(const std::string& name) {
-  std::ifstream file(std::string(DUNLIN_GOLDEN_FOLDER) + "/" + name);
+  std::ifstream file(std::string(DUNLIN_SOURCE_DIR "/tests/unit/partition/machine/golden/") + name);
   lines all;
   for (std::string line; std::getline(file, line);)
     all.push_back(line);
@@ -40,7 +40,7 @@ lines read(const std::string& name) {
 }
 
 void write(const std::string& name, const lines& all) {
-  std::ofstream file(std::string(DUNLIN_GOLDEN_FOLDER) + "/" + name);
+  std::ofstream file(std::string(DUNLIN_SOURCE_DIR "/tests/unit/partition/machine/golden/") + name);
   for (const auto& line : all)
     file << line << '\n';
 }

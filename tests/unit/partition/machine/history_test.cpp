@@ -8,6 +8,8 @@
 #include <map>
 #include <random>
 
+namespace history_test {
+
 using namespace dunlin;
 using namespace dunlin::testing_machine;
 
@@ -284,3 +286,5 @@ TEST_F(MachineHistory, NoBodyIsMissedWhileItIsWoundBack) {
   };
   EXPECT_EQ(as_of(then_ms, change_and_verify), then);
 }
+
+}  // namespace history_test

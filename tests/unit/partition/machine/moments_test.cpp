@@ -7,6 +7,8 @@
 #include <map>
 #include <random>
 
+namespace moments_test {
+
 using namespace dunlin;
 using namespace dunlin::testing_machine;
 
@@ -194,3 +196,5 @@ TEST_F(MachineMoments, RevivedVersionsKeepIdAndTimeAndReplaceNothing) {
   EXPECT_GT(run(put("k", 7)).tick(), 5000);
   EXPECT_EQ(run(revived(400, true)).status(), status::ALREADY_EXISTS) << "a client has written";
 }
+
+}  // namespace moments_test

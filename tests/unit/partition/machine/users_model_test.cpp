@@ -5,6 +5,8 @@
 #include <cstdlib>
 #include <random>
 
+namespace users_model_test {
+
 using namespace dunlin;
 using namespace dunlin::testing_machine;
 
@@ -285,3 +287,5 @@ TEST_P(UsersModel, AgreesWithTheMapsAndItsNewsSayAll) {
 INSTANTIATE_TEST_SUITE_P(Seeds, UsersModel, testing::Range<std::uint64_t>(1, 9));
 
 }  // namespace
+
+}  // namespace users_model_test
