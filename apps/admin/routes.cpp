@@ -4,6 +4,7 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "messages/operators/rules.hpp"
+#include "messages/secrets/keeper.hpp"
 #include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
@@ -12,6 +13,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <boost/json.hpp>
+#include <caf/event_based_actor.hpp>
 
 namespace dunlin::assembly {
 
@@ -136,14 +138,33 @@ struct routed_call {
     });
   }
 
+  /// A token that was revoked while the node was down must change nothing after its start.
+  bool waits_for_token_check() const {
+    const auto is_checked =
+        options->roles.find<std::shared_ptr<const std::atomic<bool>>>(secrets::token_checked_name);
+    if (!needs_change() || !is_checked || *is_checked) return false;
+    system.spawn([at = *this](caf::event_based_actor* self) -> caf::behavior {
+      return {caf::after(std::chrono::milliseconds(20)) >> [at, self] {
+        at.serve_shared_token();
+        self->quit();
+      }};
+    });
+    return true;
+  }
+
+  const char* token_wanted() const {
+    if (row.token == admin_token::application)
+      return "send what `dunlin members token` prints as a bearer token";
+    if (row.token == admin_token::monitoring)
+      return "send what `dunlin admin monitoring-token` prints now as a bearer token";
+    return "send the token of FOLDER/admin-token as a bearer token";
+  }
+
   void serve_shared_token() const {
+    if (waits_for_token_check()) return;
     const auto& request = exchange->request();
     const auto name = shared_token_of(row, request, *options);
-    if (name.empty())
-      return refuse(exchange, 401,
-                    row.token == admin_token::application
-                        ? "send what `dunlin members token` prints as a bearer token"
-                        : "send the token of FOLDER/admin-token as a bearer token");
+    if (name.empty()) return refuse(exchange, 401, token_wanted());
     auto caller = vouched_caller(request);
     caller.set_may_change(name == "token:admin");
     if (auto* record = audit::record_of(exchange)) record->caller = name;

@@ -1,5 +1,7 @@
-// The secret keeper renews its node's certificate, signs for others, and takes deliveries
-// (docs/decisions/0098).
+// The secret keeper renews its node's certificate, signs for others, takes deliveries, and passes
+// the admin token to nodes that have missed its renewal (docs/decisions/0098).
+#include "apps/assembly/admin_tokens.hpp"
+#include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/invitations.hpp"
 #include "apps/assembly/role_starts.hpp"
 #include "apps/assembly/secret_delivery.hpp"
@@ -17,7 +19,9 @@ namespace dunlin::assembly {
 namespace {
 
 struct secret_keeper_options : jobs::manager_options {
+  topology::cluster topology;
   std::string folder;
+  std::shared_ptr<std::atomic<bool>> is_token_checked;
   const crypto::identity* identity = nullptr;
   std::shared_ptr<node_roster> nodes;
   std::shared_ptr<links::node_links> links;
@@ -37,10 +41,12 @@ public:
                 .notice = "its certificate is not renewed: ",
                 .kind = notices::kind::warning,
                 .step = [this](jobs::progress& run) { return renew(run); }});
-    return handle([this](const secrets::SecretOrder& order) { return carry_out(order); },
-                  [this](const secrets::IssueCertificate& request) {
-                    return work().respond(issue(request));
-                  });
+    work().start(limit_token_check());
+    return handle(
+        [this](const secrets::SecretOrder& order) { return work().respond(serve(order)); },
+        [this](const secrets::IssueCertificate& request) {
+          return work().respond(issue(request));
+        });
   }
 
 private:
@@ -103,6 +109,50 @@ private:
       refusal = "cannot delete the files in " + options().folder + "/invitations";
     }
     return report(refusal);
+  }
+
+  jobs::task<secrets::SecretReport> serve(secrets::SecretOrder order) {
+    if (order.action() == secrets::SecretOrder::CHECK_TOKEN) co_await check_token(order.node());
+    if (order.action() == secrets::SecretOrder::SEND_TOKEN) co_await send_token(order);
+    co_return carry_out(order);
+  }
+
+  /// A node without peers must still take orders, such as those of a recovery.
+  jobs::task<void> limit_token_check() {
+    if (options().nodes->all().size() > 1) co_await work().sleep(call_timeout);
+    *options().is_token_checked = true;
+  }
+
+  jobs::task<void> check_token(node_id peer) {
+    const auto keeper = keeper_at(peer);
+    const auto token = read_token(options().topology);
+    if (!keeper || !token) co_return;
+    secrets::SecretOrder order;
+    order.set_action(secrets::SecretOrder::SEND_TOKEN);
+    order.set_node(own_name());
+    order.set_token_hash(token_hash(*token));
+    auto asking = work().request<secrets::SecretReport>(*keeper, 2 * call_timeout, order);
+    co_await asking;
+    if (read_token(options().topology) != token) co_await work().sleep(2 * token_read_interval);
+    *options().is_token_checked = true;
+  }
+
+  /// The token travels through this node's own link to the receiver, as a certificate does.
+  jobs::task<void> send_token(secrets::SecretOrder order) {
+    const auto& of = options().topology;
+    const auto receiver = keeper_at(order.node());
+    if (!receiver || !has_replaced_token(of, order.token_hash())) co_return;
+    const auto own = crypto::load_bundle(tls(), own_name());
+    if (!own || !crypto::make_identity(*own)) co_return;
+    const delivered_files files{{"admin-token.former", crypto::text_or_none(former_token_file(of))},
+                                {"admin-token", crypto::text_or_none(token_file(of))}};
+    auto sending = work().request<secrets::SecretReport>(*receiver, call_timeout,
+                                                         delivery_order(order.node(), files, *own));
+    const auto reply = co_await sending;
+    if (!reply || !reply->refusal().empty())
+      log::warn("node.token_not_passed_on",
+                {{"to", order.node()},
+                 {"reason", reply ? reply->refusal() : std::string(to_string(reply.error()))}});
   }
 
   jobs::task<secrets::SecretReport> issue(secrets::IssueCertificate request) {
@@ -186,13 +236,28 @@ result<void> keep_secret_keeper(node_state& node) {
   const auto& of = node.of;
   if (!of.options.own_threads) return {};  // a simulated node has no files
   auto options = node.manager_options<secret_keeper_options>();
+  options.topology = of.cluster;
   options.folder = of.cluster.options.folder;
+  options.is_token_checked = std::make_shared<std::atomic<bool>>(false);
+  node.offer(secrets::token_checked_name,
+             std::shared_ptr<const std::atomic<bool>>(options.is_token_checked));
   options.identity = &of.ports.identity;
   options.nodes = of.nodes;
   options.links = of.links;
   const secrets::keeper_actor keeper = of.system.spawn<secret_keeper>(std::move(options));
   node.keep_and_offer(secrets::keeper_role, keeper);
   of.links->serve(secrets::keeper_role, 0, keeper);
+  const auto check_token_at = [keeper](const node_id& peer) {
+    secrets::SecretOrder order;
+    order.set_action(secrets::SecretOrder::CHECK_TOKEN);
+    order.set_node(peer);
+    caf::anon_send(keeper, std::move(order));
+  };
+  of.links->on_peer([check_token_at](const links::peer_event& event) {
+    if (event.up) check_token_at(event.node);
+  });
+  for (const auto& [peer, incarnation] : of.connected_peers()())
+    if (peer != of.self.name) check_token_at(peer);
   return {};
 }
 

@@ -28,7 +28,8 @@ std::string text_member(const boost::json::value& of, std::string_view key) {
 std::string reason_of(const http::call& call, const http::answer& reply) {
   if (reply.status == 401 && !operators::is_personal_token(call.bearer_token))
     return "it refuses our admin token: check DUNLIN_TOKEN, and that the admin-token file belongs "
-           "to this cluster; if the node has missed a renewal, run `dunlin renew send`";
+           "to this cluster; if the node has missed a renewal, run `dunlin renew send` on the "
+           "machine that has made it";
   const auto why = text_member(assembly::parse_json(reply.body), "error");
   if (reply.status == 404 && why == "no such path")
     return "the node has no such path, so it may run an earlier release: see `dunlin status`";

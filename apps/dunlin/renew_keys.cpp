@@ -1,5 +1,6 @@
 // `dunlin renew keys`: the root user's access key, by the calls of IAM that any client could make.
 // `dunlin renew send` is here because it tests that key before it sends it.
+#include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/card.hpp"
 #include "apps/dunlin/json_output.hpp"
@@ -17,6 +18,7 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <thread>
 
 namespace dunlin::commands {
 
@@ -111,6 +113,8 @@ int send_secrets_again(const keys_wish& wish, const order_client& client) {
                     (why.find("admin token") == std::string::npos
                          ? ""
                          : "; if this machine has the newest token, set DUNLIN_TOKEN to theirs"));
+  // The next command needs the nodes to have read the token.
+  std::this_thread::sleep_for(assembly::token_read_interval);
   std::cout << fmt::format("all nodes have this machine's {}\n", fmt::join(paths, ", "));
   return code;
 }

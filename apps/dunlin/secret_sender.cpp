@@ -31,7 +31,8 @@ std::vector<std::string> tokens_to_try(const order_client& client) {
   if (const auto kept = assembly::read_token(client.of); kept && *kept != client.token)
     all.push_back(*kept);
   std::istringstream words(crypto::text_or_none(assembly::former_token_file(client.of)));
-  if (std::string until, former; words >> until && std::getline(words >> std::ws, former))
+  std::int64_t until = 0;
+  if (std::string former; words >> until && std::getline(words >> std::ws, former))
     all.push_back(former);
   return all;
 }

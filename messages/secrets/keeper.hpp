@@ -13,5 +13,8 @@ using keeper_actor = caf::typed_actor<caf::replies_to<SecretOrder>::with<SecretR
                                       caf::replies_to<IssueCertificate>::with<SecretReport>>;
 
 inline constexpr auto keeper_role = "secret keeper";
+/// Names a `std::shared_ptr<const std::atomic<bool>>`. It is false for the moment after a start in
+/// which the node may still learn that its admin token has been replaced.
+inline constexpr auto token_checked_name = "token checked";
 
 }  // namespace dunlin::secrets

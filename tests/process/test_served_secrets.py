@@ -112,15 +112,24 @@ class Secrets(unittest.TestCase):
             self.assertRegex(self.does(first, *words, code=1), "did not reach n3 .*dunlin renew send")
         self.assert_same([first, second], *shared)
         newest = [(first.folder / path).read_text() for path in shared]
-        third.start(DUNLIN_NODE__NAME="n3").await_ready()
-        self.assertIn("refuses the admin token", self.does(third, "renew", "send", code=1))
+        revoked = (third.folder / "admin-token").read_text()
+        third.start(DUNLIN_NODE__NAME="n3")
+        with mock.patch.dict(os.environ, DUNLIN_TOKEN=revoked, DUNLIN_CA_FILE=str(first.folder / "tls/n1/ca.pem")):
+            def is_refused():
+                done = dunlin("key", "create", f"https://{third.host}:{third.port + 4}", "root")
+                self.assertNotEqual(done.returncode, 0, "the revoked token has made a key")
+                return "refuses" in done.stderr
+            wait_for("n3 refuses the revoked token", 30, is_refused, every=0.01)
+        third.await_ready()
+        self.assert_same(nodes, "admin-token")
+        self.assertIn("lacks the key", self.does(third, "renew", "send", code=1))
         wait_for("n3 gets the files", 30, lambda: second.run("renew", "send")[0] == 0)
         for node in nodes:
             self.assertEqual([(node.folder / path).read_text() for path in shared], newest)
         self.assert_same(nodes, "tls/ca/key.pem")
 
         (second.folder / "sealing-keys").unlink()
-        self.assertNotIn("sealing-keys", wait_for("all know the token", 10, lambda: (said := second.run("renew", "send"))[0] == 0 and said[1]))
+        self.assertNotIn("sealing-keys", self.does(second, "renew", "send"))
 
 
 if __name__ == "__main__":
