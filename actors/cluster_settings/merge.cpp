@@ -30,7 +30,7 @@ static void bring(const std::string& key, setting& to, const std::string& value)
   if (is_same(key, to.file_value, value))
     to.value = with_own_paths(key, to.value, value);
   else if (!value.empty() || is_same(key, to.value, to.file_value))
-    to.value = value;
+    to.value = topology::with_change(key, to.value, to.file_value, value);
   to.file_value = value;
 }
 

@@ -301,6 +301,20 @@ key_values edited(const key_values& before, const key_values& set,
   return after;
 }
 
+std::string with_change(const std::string& key, const std::string& value, const std::string& was,
+                        const std::string& is) {
+  parsed_value present(value), before(was), after(is);
+  auto* merged = present.get().as_table();
+  const auto *from = before.get().as_table(), *to = after.get().as_table();
+  if (schema_key(key) == key || !merged || !from || !to) return is;
+  for (const auto& [name, member] : *from)
+    if (!to->contains(name)) merged->erase(name);
+  for (const auto& [name, member] : *to)
+    if (const auto* former = from->get(name); !former || one_line(*former) != one_line(member))
+      merged->insert_or_assign(name, member);
+  return one_line(*merged);
+}
+
 settings settings_with(const cluster& of, const key_values& keys) {
   const auto& source = of.options.sections.get<file_source>();
   auto root = parse_document(*source.text);

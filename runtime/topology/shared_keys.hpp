@@ -43,6 +43,11 @@ key_values restart_keys_in(const std::string& text);
 key_values edited(const key_values& before, const key_values& set,
                   const std::vector<std::string>& unset);
 
+/// Returns what `value` becomes when a file's value changes from `was` to `is`. In a table of a
+/// list, only the members that the file has changed are replaced.
+std::string with_change(const std::string& key, const std::string& value, const std::string& was,
+                        const std::string& is);
+
 /// Reads the cluster's file again, with these keys in place of its own shared keys.
 settings settings_with(const cluster& of, const key_values& keys);
 

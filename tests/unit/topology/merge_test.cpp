@@ -63,6 +63,19 @@ TEST(SettingsMerge, OnlyAChangeOfAFileOverridesACommand) {
   EXPECT_EQ(keys_for(all), audit_all);
 }
 
+TEST(SettingsMerge, AFileChangesOnlyTheMembersOfATableThatWereEdited) {
+  const auto user_with = [](const std::string& members) {
+    return shared_keys_in("[[user]]\nname = 'shop'\n" + members);
+  };
+  const auto file = user_with("grants = ['write']\npolicies = ['lister']\naccess_key = 'a'");
+  auto all = founded_with(file);
+  set_keys(all, {{"user.shop.grants", "['read']"}}, {});
+  merge_file(all, "n1", file, user_with("grants = ['write']\npolicies = []"));
+  EXPECT_EQ(keys_for(all), user_with("grants = ['read']\npolicies = []"));
+  apply_file(all, user_with("grants = []\npolicies = []"));
+  EXPECT_EQ(keys_for(all), user_with("grants = []\npolicies = []"));
+}
+
 TEST(SettingsMerge, TheSameChangeOfASecondFileUndoesNothing) {
   auto all = founded_with({});
   merge_file(all, "n1", {}, audit_all);
