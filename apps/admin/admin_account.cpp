@@ -17,8 +17,8 @@ namespace {
 using tenants::AccountOrder;
 using tenants::AccountReport;
 
-/// Returns the refusal of an order that would take declared access away, which would come back.
-std::string refusal_to_revoke(const AccountOrder& order,
+/// Returns the refusal of an order that would change declared access, which the nodes would undo.
+std::string refusal_to_change(const AccountOrder& order,
                               const topology::declarations& declared) try {
   std::map<std::string, std::string> form;
   if (order.action() == AccountOrder::IAM)
@@ -31,19 +31,24 @@ std::string refusal_to_revoke(const AccountOrder& order,
   const auto has_policy_name = [&](const topology::declared_grant& one) {
     return std::string(policy::grant_mark) + one.bucket == form["PolicyName"];
   };
+  const auto& action = form["Action"];
+  const auto changes_key =
+      action == "DeleteAccessKey" || (action == "ImportAccessKey" && !form.contains("Keep"));
+  const auto changes_grant = action == "DeleteUserPolicy" || action == "PutUserPolicy";
   std::string what;
-  if (const auto& action = form["Action"]; action == "DeleteUser")
+  if (action == "DeleteUser")
     what = "user";
-  else if (action == "DeleteAccessKey" && form["AccessKeyId"] == user->access_key)
+  else if (changes_key && form["AccessKeyId"] == user->access_key)
     what = "key";
-  else if (action == "DeleteUserPolicy" && std::ranges::any_of(user->grants, has_policy_name))
+  else if (changes_grant && std::ranges::any_of(user->grants, has_policy_name))
     what = "grant";
   else
     return {};
   return fmt::format(
-      "the settings declare this {}, so it would come back: change or unset user.{}{} with `dunlin "
-      "settings`, or in the file that declares it",
-      what, user->tenant.empty() ? "" : user->tenant + "/", user->name);
+      "the settings declare this {}, so it would come back: {}change or unset user.{}{} with "
+      "`dunlin settings`, or in the file that declares it",
+      what, changes_key ? "write a new secret into its file, or " : "",
+      user->tenant.empty() ? "" : user->tenant + "/", user->name);
 } catch (const s3::failure&) {  // the gateway refuses the form
   return {};
 }
@@ -83,7 +88,7 @@ void act_as_root(const admin_call& call) {
     return refuse(call.exchange, 400, fmt::format("{:?} is not a bucket name", order.bucket()));
   const auto cluster = call.options.in_force();
   if (const auto why =
-          refusal_to_revoke(order, cluster.options.sections.get<topology::declarations>());
+          refusal_to_change(order, cluster.options.sections.get<topology::declarations>());
       !why.empty())
     return refuse(call.exchange, 409, why);
   const auto entry = call.options.roles.find<http::acceptor>("s3 entry");

@@ -1,6 +1,7 @@
 #include "apps/dunlin/file_word.hpp"
 
 #include "apps/dunlin/own_cluster.hpp"
+#include "runtime/topology/known_keys.hpp"
 #include "runtime/topology/spelling.hpp"
 #include "runtime/topology/topology.hpp"
 #include "runtime/topology/values.hpp"
@@ -43,6 +44,14 @@ bool has_room_for_file(const CLI::App& command, std::size_t count) {
 /// A setting such as load.history=1m is no path either.
 bool is_plain_word(const std::string& word) {
   return word.find('=') != word.npos || word.find_first_of("./\\~") == word.npos;
+}
+
+/// Says whether the word begins like a key of the settings, as user.ann does.
+bool is_settings_key(const std::string& word) {
+  const auto table = word.substr(0, word.find('.')) + ".";
+  const auto known = topology::list_known_keys();
+  const auto next = known.lower_bound(table);
+  return next != known.end() && next->first.starts_with(table);
 }
 
 bool is_topology(const std::string& path) {
@@ -121,6 +130,7 @@ bool is_file_word(const CLI::App& command, const std::string& first, std::size_t
   if (needs_file(command, count) || ends_like_toml(first) || first.empty()) return true;
   const auto path = topology::with_home(".", first);
   std::error_code error;
+  if (command.get_name() == "unset" && is_settings_key(first)) return is_topology(path);
   // The cluster of `dunlin up` has no such disks.
   if (takes_disks(command))
     return is_topology(path) ||

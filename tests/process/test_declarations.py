@@ -46,10 +46,15 @@ class Declarations(unittest.TestCase):
         for words in ("key", "list", "shop"), ("kms", "list"), ("sealing", "status"):
             self.assertIs(json.loads(node.run(*words, "--json")[1].splitlines()[-1])["ok"], True, words)
 
-        for words in ("key", "delete", "shop", "shop"), ("grant", "remove", "shop", "uploads"), ("user", "delete", "shop"):
+        (node.home / "other").write_text(SECOND)
+        for words in (("key", "delete", "shop", "shop"), ("grant", "remove", "shop", "uploads"), ("user", "delete", "shop"),
+                      ("key", "create", "shop", "--id", "shop", "--secret-file", node.home / "other", "--replace"),
+                      ("grant", "add", "shop", "uploads", "--prefix", "narrow")):
             code, output = node.run(*words)
-            self.assertEqual((code, "would come back: change or unset user.shop" in output), (1, True), output)
+            self.assertEqual((code, "change or unset user.shop" in output), (1, True), output)
         self.assertEqual(put(FIRST), 200)
+        for words in ("set", "bucket.one={}", "bucket.two={}"), ("unset", "bucket.one", "bucket.two"):
+            self.assertEqual(node.run("settings", *words)[0], 0, words)
 
         self.assertEqual(node.stop(), 0)
         secret.write_text("\ufeff" + SECOND + "\r\n")
