@@ -52,7 +52,11 @@ private:
       operation.start();
       return operation.take();
     } catch (const s3_client::failure& met) {
-      throw std::runtime_error{fmt::format("cannot {} {}: {}", what, store_.url_of(name), met.why)};
+      const auto* remedy = met.why.contains("peer certificate")
+                               ? "; name the store's CA in backup.ca_file or AWS_CA_BUNDLE"
+                               : "";
+      throw std::runtime_error{
+          fmt::format("cannot {} {}: {}{}", what, store_.url_of(name), met.why, remedy)};
     }
   }
 

@@ -27,15 +27,20 @@ backup_job::Report ask_scheduler(const order_client& client, const backup_job::O
   return report;
 }
 
+std::string in_largest_unit(std::int64_t ms) {
+  for (const auto& [unit, length] : {std::pair{'d', 86'400'000}, {'h', 3'600'000}, {'m', 60'000}})
+    if (ms % length == 0) return fmt::format("{}{}", ms / length, unit);
+  return topology::show_duration(std::chrono::milliseconds(ms));
+}
+
 std::string schedule_text(const backup_job::Report& of) {
   if (of.to().empty()) return "no backups are scheduled: set backup.to\n";
-  const auto span = [](auto ms) { return topology::show_duration(std::chrono::milliseconds(ms)); };
   const auto time = [](auto ms) { return time_of_backup(backup::name_of_backup(ms)); };
   const auto& state = of.state();
   const auto& last = state.verified();
-  auto text =
-      fmt::format("archive   {}\nschedule  every {}, kept {}\n", of.to(), span(of.every_ms()),
-                  of.keep_ms() == 0 ? "for ever" : "for " + span(of.keep_ms()));
+  auto text = fmt::format("archive   {}\nschedule  every {}, kept {}\n", of.to(),
+                          in_largest_unit(of.every_ms()),
+                          of.keep_ms() == 0 ? "for ever" : "for " + in_largest_unit(of.keep_ms()));
   text += !state.has_verified()
               ? "verified  none\n"
               : fmt::format("verified  {} by {}: {} versions, {}; {} new in the archive\n",
