@@ -256,10 +256,11 @@ TEST(Repair, ANodeThatLeavesFreesNoPageOfWhichItsSetHasOnlyDamagedCopies) {
 TEST(Repair, ADrainPassesOverPagesThatHaveNoWholeCopy) {
   virtual_cluster cluster{1, two_copies_on_four_nodes()};
   const auto holders = fill_and_name_holders(cluster);
+  cluster.time().run_for(1s);  // The check reads a follower, which must have the last object.
   for (const auto& name : holders)
     damage_pages(cluster, name);
-  const auto lost = testkit::check_pages(cluster, 1).size();
-  ASSERT_GT(lost, 0U);
+  const auto lost = testkit::check_pages(cluster, 1);
+  ASSERT_GT(lost.size(), 0U);
   const auto passed_over = [] { return reached_places().at("carrier.damaged_page_left"); };
   const auto before = passed_over();
 
@@ -271,7 +272,8 @@ TEST(Repair, ADrainPassesOverPagesThatHaveNoWholeCopy) {
   }
 
   EXPECT_GT(passed_over(), before);
-  EXPECT_EQ(testkit::check_pages(cluster, 1).size(), lost);
+  const auto lost_now = testkit::check_pages(cluster, 1);
+  EXPECT_EQ(lost_now.size(), lost.size()) << joined(lost) << "and now\n" << joined(lost_now);
   EXPECT_GT(lag_of(cluster, holders.front()).lacking, 0U) << "The status must show the loss.";
 }
 

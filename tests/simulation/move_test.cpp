@@ -319,6 +319,8 @@ TEST_F(OwnBalancers, NothingIsOfferedToThePreviousRelease) {
 TEST_F(OwnBalancers, InALargeClusterANodeBalancesWithSixteenNeighbours) {
   start_own(quick, newest_release, 20);
   EXPECT_EQ(cluster->balancer("n1").picks_size(), 17);
+  for (const auto& name : cluster->access_nodes())
+    cluster->load(name).set(0.1);
   overload(0);
   EXPECT_THAT(server_of(client()), testing::Not(testing::AnyOf("n1", "nobody")));
 }

@@ -124,10 +124,11 @@ TEST(CompareCore, EachSetIsListedAtOnePeerAtATimeAndNotAllAtTheSame) {
 TEST(CompareCore, NeverGivesAPeerUpAndGoesOnWithOthers) {
   compare_core core;
   meet(core, {{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}});
-  core.on_failed(*core.next(2s), 2s);
+  const auto failing = *core.next(2s);
+  core.on_failed(failing, 2s);
   const auto other = core.next(2s);
   ASSERT_TRUE(other);
-  EXPECT_EQ(other->peer, "c");
+  EXPECT_NE(other->peer, failing.peer);
   core.on_answered(*other, {}, 2s);
   auto now = compare_core::time(2s);
   for (int i = 0; i < 50; ++i) {
@@ -136,7 +137,7 @@ TEST(CompareCore, NeverGivesAPeerUpAndGoesOnWithOthers) {
     now = *core.wake_at();
     core.on_failed(*core.next(now), now);
   }
-  EXPECT_EQ(core.uncompared(), std::set<node_id>{"b"});
+  EXPECT_EQ(core.uncompared(), std::set{failing.peer});
 }
 
 TEST(CompareCore, AnAnswerOfAPeersFormerLifeChangesNothing) {
