@@ -123,18 +123,25 @@ private:
     *options().is_token_checked = true;
   }
 
+  /// A peer that is starting has its links before its keeper, so a failed call is repeated.
   jobs::task<void> check_token(node_id peer) {
-    const auto keeper = keeper_at(peer);
-    const auto token = read_token(options().topology);
-    if (!keeper || !token) co_return;
-    secrets::SecretOrder order;
-    order.set_action(secrets::SecretOrder::SEND_TOKEN);
-    order.set_node(own_name());
-    order.set_token_hash(token_hash(*token));
-    auto asking = work().request<secrets::SecretReport>(*keeper, 2 * call_timeout, order);
-    co_await asking;
-    if (read_token(options().topology) != token) co_await work().sleep(2 * token_read_interval);
-    *options().is_token_checked = true;
+    constexpr int attempts_max = 10;
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+      const auto keeper = keeper_at(peer);
+      const auto token = read_token(options().topology);
+      if (!keeper || !token) co_return;
+      secrets::SecretOrder order;
+      order.set_action(secrets::SecretOrder::SEND_TOKEN);
+      order.set_node(own_name());
+      order.set_token_hash(token_hash(*token));
+      auto asking = work().request<secrets::SecretReport>(*keeper, 2 * call_timeout, order);
+      const auto reply = co_await asking;
+      // The admin port must have read a token that has arrived.
+      co_await work().sleep(token_read_interval * (reply ? 1 : 1 << attempt));
+      if (!reply) continue;
+      *options().is_token_checked = true;
+      co_return;
+    }
   }
 
   /// The token travels through this node's own link to the receiver, as a certificate does.
