@@ -73,6 +73,15 @@ void rest_checks::check_lines() {
   found_.add_all("moves", open_moves(cluster_));
 }
 
+/// A split may begin by itself at any time, and the map names its partition before it has replicas.
+static void await_replicas(virtual_cluster& cluster) {
+  const auto has_state = [&](partition_id id) {
+    return cluster.state(cluster.partition_nodes(id).front(), id) != nullptr;
+  };
+  const auto all_have = [&] { return std::ranges::all_of(cluster.bucket_partitions(), has_state); };
+  if (!all_have()) cluster.time().run_until(all_have, 5s);
+}
+
 void rest_checks::check_copies() {
   for (const auto& name : cluster_.nodes())
     if (!cluster_.runs(name)) found_.add("progress", name + " is down though the faults are over");
@@ -84,6 +93,7 @@ void rest_checks::check_copies() {
            stray_buckets().empty();
   });
   found_.add_all("replicas", check_states(cluster_, left_to_settle() + time_to_agree));
+  await_replicas(cluster_);
   found_.add_all("pages", check_pages(cluster_, whole_copies(), harm_.bits_flipped));
   found_.add_all("raft", cluster_.violations());
 }
@@ -156,6 +166,7 @@ void rest_checks::check_collection(std::chrono::milliseconds clock_lead) {
   const auto& tuning = cluster_.shape().tuning;
   // Rounds that failed put the next one off by up to sixteen times; a sweep takes a second a set.
   found_.add_all("leaks", check_collected(cluster_, clock_lead + 20 * tuning.sweep_interval + 60s));
+  await_replicas(cluster_);
   found_.add_all("pages after collection",
                  check_pages(cluster_, whole_copies(), harm_.bits_flipped));
   if (tries_brake(cluster_)) found_.add_all("brake", check_brake(cluster_, "mix"));

@@ -132,8 +132,14 @@ bool sealing_workload::restart_all() {
 bool sealing_workload::await_retirement() {
   std::mt19937_64 random(cluster_.seed());
   const auto name = crypto::hex(crypto::name_of_key(old_key_));
-  for (const auto end = cluster_.time().now() + 120s;;) {
+  auto partitions = cluster_.partitions().size();
+  for (auto end = cluster_.time().now() + 120s;;) {
     cluster_.time().run_for(5s);
+    // A split rightly spoils a scan, and a low split_bytes causes a long series of them.
+    if (const auto now = cluster_.partitions().size(); now > partitions) {
+      partitions = now;
+      end = std::max(end, cluster_.time().now() + 60s);
+    }
     const auto report =
         order_sealing(cluster_, cluster_.any_access_node(random), SealingOrder::CHECK);
     const auto key = std::ranges::find(report.keys(), name, &SealingReport::Key::name);
