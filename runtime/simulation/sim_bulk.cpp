@@ -3,8 +3,11 @@
 
 namespace dunlin::simulation {
 
+/// A head's own size must not count: it varies with the checksum of a snapshot, whose sealed
+/// secrets have nonces that no seed determines.
 static std::size_t size_of(const links::bulk_message& message) {
-  return message.head.size() + message.body_bytes();
+  constexpr std::size_t head_bytes = 64;
+  return head_bytes + message.body_bytes();
 }
 
 /// Returns the message as its receiver gets it.
