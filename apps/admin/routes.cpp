@@ -13,6 +13,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <boost/json.hpp>
+#include <caf/after.hpp>
 #include <caf/event_based_actor.hpp>
 
 namespace dunlin::assembly {

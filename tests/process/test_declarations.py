@@ -53,7 +53,7 @@ class Declarations(unittest.TestCase):
             code, output = node.run(*words)
             self.assertEqual((code, "change or unset user.shop" in output), (1, True), output)
         self.assertEqual(put(FIRST), 200)
-        for words in ("set", "bucket.one={}", "bucket.two={}"), ("unset", "bucket.one", "bucket.two"):
+        for words in ("set", "s3.domain=s3.test", "objects.scrub_interval=9d"), ("unset", "s3.domain", "objects.scrub_interval"):
             self.assertEqual(node.run("settings", *words)[0], 0, words)
 
         self.assertEqual(node.stop(), 0)
