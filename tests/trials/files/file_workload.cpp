@@ -49,6 +49,9 @@ task<void> file_workload::run_client(virtual_mount& mount, role work) {
 void file_workload::expect_no_old_intents() {
   const auto before = bucket_rows(cluster_).of(files::tables::intents);
   if (before.empty()) return;
+  // The time counts from when the partitions answer, whose followers may need a snapshot first.
+  for (int attempt = 0; attempt < 3; ++attempt)
+    if (cluster_.call(cluster_.any_access_node(random_), "GET", "/files").status < 500) break;
   cluster_.time().run_for(10s);
   const auto after = bucket_rows(cluster_);
   for (const auto& [row, value] : before)
