@@ -8,19 +8,22 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace dunlin {
 
 /// Parsed once when it comes to a node; shared by all who are served it, never changed.
 using cached_record = std::shared_ptr<const v1::CachedRecord>;
 
-/// A leader's promise that nobody sees a change of an item while this node still serves it
-/// (docs/decisions/0091).
+/// A leader's promise to recall an item when it changes (docs/decisions/0091). Thread safe.
 class read_lease {
 public:
   virtual ~read_lease() = default;
-  /// Returns whether the item has stayed the same from its read until now. Any thread may ask.
+  /// Returns whether the clock proves that the item has stayed the same from its read until now.
   virtual bool holds() const = 0;
+  /// Returns whether the node has learned that the item may have changed.
+  virtual bool is_recalled() const = 0;
+  virtual partition_id partition() const = 0;
 };
 
 /// What near caches say of one key.
@@ -35,6 +38,13 @@ struct cache_answer {
   /// Takes the place of `record` for a type that caches the replies of a module.
   std::shared_ptr<const google::protobuf::Message> reply{};
   std::shared_ptr<const read_lease> lease{};  ///< null: the leader has lent none
+};
+
+/// An item with a lease, and the place in the near caches that it came from.
+struct leased_item {
+  std::string_view type;
+  std::string key;
+  cache_answer answer;
 };
 
 /// What became of a write.

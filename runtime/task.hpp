@@ -130,6 +130,9 @@ public:
   }
   T await_resume() { return std::move(*shared_->value); }
 
+  /// Starts it without a coroutine, as a step of another answer.
+  void then(resume done) && { start_(std::move(done)); }
+
 private:
   struct shared {
     std::optional<T> value;

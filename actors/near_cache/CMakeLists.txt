@@ -5,4 +5,4 @@ dunlin_library(cached_type GROUP near_cache SOURCES cached_type.cpp mirror_listi
   LINK dunlin::near_cache_core dunlin::protocol dunlin::file_messages ALONE mirror_listing.cpp)
 dunlin_library(near_cache GROUP near_cache SOURCES near_cache.cpp
   LINK dunlin::cached_type dunlin::client dunlin::messages dunlin::observe)
-dunlin_library(lease_holder GROUP near_cache SOURCES lease_holder.cpp LINK dunlin::client dunlin::messages)
+dunlin_library(lease_holder GROUP near_cache SOURCES lease_checks.cpp lease_holder.cpp LINK dunlin::client dunlin::planted dunlin::messages)

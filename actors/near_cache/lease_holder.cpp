@@ -1,5 +1,6 @@
 #include "actors/near_cache/lease_holder.hpp"
 
+#include "actors/near_cache/lease_checks.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 
@@ -7,21 +8,25 @@
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <map>
+#include <optional>
 #include <utility>
 
 namespace dunlin {
 
 namespace {
 
-// INTERNAL: a hit has found that nobody renews the leases of this partition.
-using holder_shell = lease_holder_actor::extend<caf::reacts_to<partition_id>>;
-
 struct holder_state {
-  std::shared_ptr<cluster_io::lease_board> board;
-  partition_router_actor router;
+  lease_holder_options options;
+  std::optional<lease_checks> checks;
+  std::map<lease_checks::check_id, caf::typed_response_promise<leases_checked>> promises;
+  bool is_ticking = false;
+  counter *requests = nullptr, *failures = nullptr;
   static inline const char* name = "lease_holder";
 };
-using holder_pointer = holder_shell::stateful_pointer<holder_state>;
+using holder_pointer = lease_holder_shell::stateful_pointer<holder_state>;
+
+constexpr std::chrono::milliseconds check_tick{10};
 
 /// A later reply would bring a lease that has ended.
 constexpr std::chrono::milliseconds renewal_timeout{500};
@@ -29,7 +34,7 @@ constexpr std::chrono::milliseconds renewal_timeout{500};
 void keep_renewing(holder_pointer self, partition_id partition);
 
 void renew(holder_pointer self, partition_id partition) {
-  auto& board = *self->state.board;
+  auto& board = *self->state.options.board;
   v1::RoutedQuery wish;
   wish.mutable_route()->set_partition(partition);
   wish.set_timeout_ms(static_cast<std::uint32_t>(renewal_timeout.count()));
@@ -37,32 +42,70 @@ void renew(holder_pointer self, partition_id partition) {
   *wish.mutable_query()->mutable_renew_leases() = board.begin_renewal(partition);
   const auto conclude = [self, partition, asked_at = board.now()](const v1::QueryReply& reply) {
     if (reply.has_lease())
-      self->state.board->take(reply.lease(), asked_at);
+      self->state.options.board->take(reply.lease(), asked_at);
     else
-      self->state.board->give_up_renewal(partition);
+      self->state.options.board->give_up_renewal(partition);
     keep_renewing(self, partition);
   };
-  ask(self, self->state.router, 2 * renewal_timeout, std::move(wish), conclude,
+  ask(self, self->state.options.router, 2 * renewal_timeout, std::move(wish), conclude,
       [conclude](const caf::error&) { conclude({}); });
 }
 
 void keep_renewing(holder_pointer self, partition_id partition) {
-  const auto due = self->state.board->next_renewal(partition);
+  const auto due = self->state.options.board->next_renewal(partition);
   if (!due) return;
-  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(*due - self->state.board->now());
+  const auto wait =
+      std::chrono::ceil<std::chrono::milliseconds>(*due - self->state.options.board->now());
   if (wait.count() <= 0) return renew(self, partition);
   call_later(self, wait, [self, partition] { keep_renewing(self, partition); });
 }
 
-holder_shell::behavior_type lease_holder(holder_pointer self,
-                                         std::shared_ptr<cluster_io::lease_board> board,
-                                         partition_router_actor router) {
-  self->state.board = std::move(board);
-  self->state.router = std::move(router);
+void follow_checks(holder_pointer self) {
+  auto& state = self->state;
+  auto& checks = *state.checks;
+  for (auto due = checks.take_requests(); !due.empty(); due = checks.take_requests())
+    for (const auto& [to, request] : due)
+      if (to == request.from()) {
+        checks.on_reply(state.options.ask_own_node(request));
+      } else {
+        state.requests->add();
+        state.options.ask_peer(to, request);
+      }
+  for (const auto& [check, is_current] : checks.take_results()) {
+    if (!is_current) state.failures->add();
+    state.promises.extract(check).mapped().deliver(leases_checked{is_current});
+  }
+  if (!checks.needs_ticks() || std::exchange(state.is_ticking, true)) return;
+  call_later(self, check_tick, [self] {
+    self->state.is_ticking = false;
+    self->state.checks->on_tick();
+    follow_checks(self);
+  });
+}
+
+lease_holder_shell::behavior_type lease_holder(holder_pointer self, lease_holder_options options) {
+  auto& state = self->state;
+  state.checks.emplace(options.board);
+  state.requests = &options.counts->counter("dunlin_cache_confirmations_total",
+                                            "Requests to other nodes that confirm leased items");
+  state.failures = &options.counts->counter(
+      "dunlin_cache_confirmations_failed_total",
+      "Reads of leased items that asked the leader, because of a change or a silent node");
+  state.options = std::move(options);
   return {
       [self](const v1::LeaseRecalls& recalls) -> caf::result<v1::RenewLeases> {
-        if (auto taken = self->state.board->take(recalls)) return std::move(*taken);
+        if (auto taken = self->state.options.board->take(recalls)) return std::move(*taken);
         return make_error(ec::stale, "the leases are of another session");
+      },
+      [self](const v1::LeasesConfirmed& reply) {
+        self->state.checks->on_reply(reply);
+        follow_checks(self);
+      },
+      [self](check_leases& request) {
+        auto promise = self->make_response_promise<leases_checked>();
+        self->state.promises.emplace(self->state.checks->add(std::move(request.all)), promise);
+        follow_checks(self);
+        return promise;
       },
       [self](partition_id partition) { keep_renewing(self, partition); },
   };
@@ -70,12 +113,12 @@ holder_shell::behavior_type lease_holder(holder_pointer self,
 
 }  // namespace
 
-lease_holder_actor spawn_lease_holder(caf::actor_system& system,
-                                      const std::shared_ptr<cluster_io::lease_board>& board,
-                                      partition_router_actor router) {
-  const auto holder = system.spawn(lease_holder, board, std::move(router));
+lease_holder_shell spawn_lease_holder(caf::actor_system& system, lease_holder_options options) {
+  const auto board = options.board;
+  const auto holder = system.spawn(lease_holder, std::move(options));
   board->on_use([address = holder.address()](partition_id partition) {
-    if (const auto alive = caf::actor_cast<holder_shell>(address)) caf::anon_send(alive, partition);
+    if (const auto alive = caf::actor_cast<lease_holder_shell>(address))
+      caf::anon_send(alive, partition);
   });
   return holder;
 }

@@ -207,7 +207,8 @@ void start_listing(self_pointer self) {
 caf::result<cache_answer> look_up(self_pointer self, const cache_look_up& wish) {
   auto& state = self->state;
   if (state.options.leases)
-    if (auto held = state.options.leases->find(state.options.type->name, wish.key))
+    if (auto held = state.options.leases->find(state.options.type->name, wish.key);
+        held && held->confirmed)
       return std::move(*held);
   auto promise = self->make_response_promise<cache_answer>();
   const auto reader = ++state.last_reader;
@@ -327,6 +328,8 @@ near_cache_parameters changed_by(near_cache_parameters parameters, const set_cac
 result<void> set(self_pointer self, const set_cache& wish) {
   if (!sensible(wish)) return ec::invalid_argument;
   auto& cache = *self->state.core;
+  if (const auto& leases = self->state.options.leases; leases && wish.validated && !*wish.validated)
+    leases->forget(self->state.options.type->name);
   // A mirror that was refused may fit now.
   if (!cache.mirroring()) self->state.list.wanted = true;
   perform_all(self, cache.set_parameters(now(self), changed_by(cache.parameters(), wish)));

@@ -82,7 +82,8 @@ task<shared_reply> bounded_map(compound& c, const Query& read) {
 // ---- the mode `validated` ----
 
 /// A client that is changing the bucket gets leases only on what it keeps reading.
-milliseconds lease_delay(compound& c, const volume& in, milliseconds now) {
+milliseconds lease_delay(compound& c, const volume& in) {
+  const auto now = c.node.now();
   const auto session = c.session->lock();
   const auto last = session->committed_at.find(in.id);
   const auto is_changing =
@@ -90,11 +91,13 @@ milliseconds lease_delay(compound& c, const volume& in, milliseconds now) {
   return is_changing ? lease_pacer::interval : milliseconds();
 }
 
-task<leased_reply> ask_for_lease(compound& c, const volume& in, const Query& item,
-                                 std::optional<milliseconds> delay = {}) {
-  const auto now = c.node.now();
-  auto reading = read_leased(c.cluster, in.id, item, c.node.shared->pacer, now,
-                             delay ? *delay : lease_delay(c, in, now));
+leased_reader reader_of(compound& c, const volume& in) {
+  return {c.cluster, in.id, c.node.shared->pacer, c.node.now()};
+}
+
+task<leased_reply> ask_for_lease(compound& c, leased_reader& reader, const Query& item,
+                                 milliseconds delay) {
+  auto reading = reader.read(item, delay);
   auto found = co_await reading;
   if (found.is_bounded) c.node.shared->cache_is_bounded = true;
   co_return found;
@@ -127,9 +130,10 @@ task<shared_reply> leased_map(compound& c, const Query& read) {
   *check.mutable_caller() = caller_in(c, file.in.get());
   *check.mutable_state() = read.state();
   check.mutable_read();
-  auto checking = ask_for_lease(c, *file.in, check);
+  auto reader = reader_of(c, *file.in);
+  auto checking = ask_for_lease(c, reader, check, lease_delay(c, *file.in));
   const auto checked = co_await checking;
-  if (!checked.reply || checked.reply->error() != OK || !checked.lease) co_return nullptr;
+  if (!checked.reply || checked.reply->error() != OK || !checked.has_lease) co_return nullptr;
   const auto size = checked.reply->inode().size();
   const auto begin = std::min(read.read().offset(), size);
   const auto end = begin + std::min(read.read().length(), size - begin);
@@ -139,7 +143,7 @@ task<shared_reply> leased_map(compound& c, const Query& read) {
     const auto item = cell_item(file, at / cell_bytes);
     // One read in the middle of a cell is not worth its whole map.
     auto mapping =
-        ask_for_lease(c, *file.in, item, at % cell_bytes == 0 ? milliseconds() : any_later_read);
+        ask_for_lease(c, reader, item, at % cell_bytes == 0 ? milliseconds() : any_later_read);
     const auto cell = co_await mapping;
     if (!cell.reply || cell.reply->error() != OK) co_return nullptr;
     const auto& map = cell.reply->map();
@@ -148,7 +152,8 @@ task<shared_reply> leased_map(compound& c, const Query& read) {
     else
       add_visible_pieces(map, begin, end, *narrowed->mutable_map());
   }
-  if (!checked.lease->holds()) co_return nullptr;
+  auto confirming = reader.confirm();
+  if (!co_await confirming) co_return nullptr;
   DUNLIN_REACHED("nfs.read_from_lease");
   if (found == narrowed) {
     *narrowed->mutable_inode() = checked.reply->inode();
@@ -175,9 +180,14 @@ task<shared_reply> ask_either(compound& c, const file_ref& about, Query& query) 
   if (is_cached(about) && c.node.shared->cache_is_bounded) {
     reply = co_await ask_bounded_cache(c, *about.in, query);
   } else if (is_cached(about)) {
-    auto asking = ask_for_lease(c, *about.in, query);
+    auto reader = reader_of(c, *about.in);
+    auto asking = ask_for_lease(c, reader, query, lease_delay(c, *about.in));
     auto found = co_await asking;
-    reply = std::move(found.reply);
+    if (found.reply && !found.is_current) {
+      auto confirming = reader.confirm();
+      found.is_current = co_await confirming;
+    }
+    if (found.is_current) reply = std::move(found.reply);
   }
   if (!reply) reply = co_await ask_partition(c, about, query);
   require(reply->error() != ERR_NOENT, ERR_NOENT);

@@ -119,6 +119,9 @@ void send_query(self_pointer self, const partition_actor& to, const core::send& 
                 v1::PartitionQuery query) {
   query.set_partition(out.partition);
   if (query.has_list_objects() || query.has_list_uploads()) query.set_goes_on(true);
+  query.clear_asker();
+  if (const auto& own_term = self->state.options.own_term)
+    if (auto own = own_term(out.partition)) *query.mutable_asker() = std::move(*own);
   const attempt_hop step{self, out, query.trace_id()};
   const auto offered = self->state.fetched.offer(query);
   ask(
@@ -307,7 +310,7 @@ bool has_body(const v1::PartitionCommand& sent) { return body_bytes_in(sent.comm
 
 template <class Task, class Routed, class Promise, class Body>
 Promise take_wish(self_pointer self, core::kind what, const Routed& wish, subject about,
-                  Promise promise, const Body& body) {
+                  Promise promise, Body&& body) {
   auto& state = self->state;
   const auto& route = wish.route();
   if (route.to_case() == v1::Route::TO_NOT_SET)
@@ -319,28 +322,28 @@ Promise take_wish(self_pointer self, core::kind what, const Routed& wish, subjec
   if (route.has_bucket_id()) to = spot::of(route.bucket_id(), about.key);
   if (route.has_bucket_id() && !route.one_piece()) walks_until = now(self) + timeout;
   const auto id = ++state.last_task;
-  state.tasks.emplace(id, Task{promise, body, {}, walks_until});
-  perform_all(self,
-              state.core->on_wish(now(self), id, what, std::move(to), timeout, has_body(body)));
+  const auto is_large = has_body(body);
+  state.tasks.emplace(id, Task{promise, std::forward<Body>(body), {}, walks_until});
+  perform_all(self, state.core->on_wish(now(self), id, what, std::move(to), timeout, is_large));
   return promise;
 }
 
 using command_promise = caf::typed_response_promise<v1::CommandReply>;
 
-command_promise take_command(self_pointer self, const v1::RoutedCommand& wish,
-                             command_promise promise) {
+command_promise take_command(self_pointer self, v1::RoutedCommand& wish, command_promise promise) {
   // Two routers that numbered commands for one node would get each other's kept replies.
   DUNLIN_ASSERT(self->state.options.incarnation != 0);
   v1::PartitionCommand body;
-  auto command = wish.command();
+  auto command = std::move(*wish.mutable_command());
   if (const auto& secrets = self->state.options.secrets; secrets && !secrets->prepare(command)) {
     log::warn("router.secret_not_sealed", {{"reason", "this node has no sealing key"}});
     return promise.deliver(make_error(ec::unavailable, "this node has no sealing key"));
   }
   body.set_allocated_cause(command.release_cause());
   *body.mutable_command() = enveloped(std::move(command));
-  return take_wish<state_type::command_task>(self, core::kind::command, wish,
-                                             subject_of(wish.command()), promise, body);
+  const auto about = subject_of(body.command());
+  return take_wish<state_type::command_task>(self, core::kind::command, wish, about, promise,
+                                             std::move(body));
 }
 
 /// The question and the command share the caller's timeout.
@@ -434,7 +437,7 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
   state.options = std::move(options);
   state.walks.emplace(self);
   return {
-      [self](const v1::RoutedCommand& wish) {
+      [self](v1::RoutedCommand& wish) {
         const auto& secrets = self->state.options.secrets;
         const auto promise = self->make_response_promise<v1::CommandReply>();
         return secrets && secrets->must_ask(wish.command()) ? ask_about_sealing(self, wish, promise)

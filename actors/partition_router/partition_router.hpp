@@ -34,6 +34,8 @@ struct partition_router_options {
   std::function<partition_actor(const node_id&, partition_id)> find;
   std::shared_ptr<hop_log> hops;           ///< null: none are kept
   std::shared_ptr<secret_gate> secrets{};  ///< null: commands are sent as they come
+  /// Returns the present term of this node's replica, if it has one. It may be null.
+  std::function<std::optional<v1::VoterTerm>(partition_id)> own_term{};
 };
 
 struct router_figures {

@@ -29,6 +29,7 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
   made.random = parts.random;
   made.map = parts.map;
   made.leases = parts.leases;
+  made.lease_holder = parts.lease_holder;
   made.suspects = parts.suspects;
   made.send_callback = parts.send_callback;
   made.keys = parts.keys;

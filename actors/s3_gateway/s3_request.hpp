@@ -9,6 +9,7 @@
 #include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/kms/service.hpp"
+#include "messages/lease_holder.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/operators/registrar.hpp"
 #include "messages/partition.hpp"
@@ -85,6 +86,7 @@ struct s3_gateway_parts {
   /// once.
   std::multimap<std::string, near_cache_actor, std::less<>> beside{};
   std::shared_ptr<cluster_io::lease_board> leases{};
+  lease_check_actor lease_holder{};
   /// Which service it is.
   s3::task<s3::outcome> (*handle)(s3::services&) = s3::handle;
   std::string name = "s3";          ///< in metrics and log

@@ -11,6 +11,8 @@ namespace dunlin::damage {
 
 static constexpr std::chrono::milliseconds scrub_turn{2000}, scrub_page_pause{10};
 static constexpr std::size_t checks_at_once = 4;
+/// Small buckets share a pause. Each bucket and each object counts as a step.
+static constexpr std::uint64_t steps_per_pause = 100;
 static constexpr int intervals_until_takeover = 6, intervals_until_retry = 3;
 
 task<void> bucket_scrubber::run_round(jobs::progress& run) {
@@ -75,10 +77,15 @@ task<void> bucket_scrubber::take_turn(Scrub scrub, const jobs::progress& run) {
                                          [](const auto& one) { return one.record.name(); });
   if (bucket == buckets.all.end() || bucket->record.name() != progress.bucket())
     progress.clear_cursor();
+  std::uint64_t unpaused = 0;
   for (const auto end = at_.work.now() + scrub_turn;
        bucket != buckets.all.end() && at_.work.now() < end;) {
+    const auto checked_before = progress.objects();
     co_await check_page(checker, *bucket, buckets.examined, progress, run);
     if (!progress.has_cursor()) ++bucket;
+    unpaused += 1 + progress.objects() - checked_before;
+    if (!progress.has_cursor() && unpaused < steps_per_pause) continue;
+    unpaused = 0;
     auto pausing = at_.work.sleep(scrub_page_pause);
     co_await pausing;
   }

@@ -113,6 +113,7 @@ s3_gateway_parts with_caches(s3_gateway_parts parts, const cache_part& caches,
   for (const auto& [type, cache] : own)
     parts.caches.emplace(type, cache);
   if (own.contains(cached::object)) parts.leases = caches.leases;
+  parts.lease_holder = caches.lease_holder;
   for (const auto& [other, theirs] : caches.services)
     for (const auto& [type, cache] : theirs)
       if (&theirs != &own) parts.beside.emplace(type, cache);

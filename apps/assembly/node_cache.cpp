@@ -1,6 +1,7 @@
 // Message queues and near caches: who announces to whom, who hears, within which bounds.
 #include "actors/events/batch_carrier.hpp"
 #include "actors/near_cache/lease_holder.hpp"
+#include "actors/partition/leases/replica_terms.hpp"
 #include "actors/watch/watch_desk.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/role_starts.hpp"
@@ -141,15 +142,10 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   options.incarnation = of.incarnation;
   options.queues = of.nodes->queues();
   options.find = queue_at(of);
-  std::set<caf::actor_id> short_turns;
   for (const auto& [service, caches] : made.services)
-    for (const auto& [type, cache] : caches) {
-      if (!is_subscribed(of.cluster, type)) continue;
-      options.caches.emplace(type, cache);
-      short_turns.insert(cache.id());
-    }
+    for (const auto& [type, cache] : caches)
+      if (is_subscribed(of.cluster, type)) options.caches.emplace(type, cache);
   options.watch_desk = made.watches.actor;
-  if (options.watch_desk) short_turns.insert(options.watch_desk.id());
   options.limits = subscriber_limits(of.cluster.options.queue);
   options.acknowledge = [links = of.links, loss = of.loss](const node_id& queue,
                                                            const v1::BatchAck& said) {
@@ -158,9 +154,7 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   options.random = of.ports.random.get();
   options.hops = of.hops;
   auto subscriber = of.system.spawn(cache_subscriber, std::move(options));
-  short_turns.insert(subscriber.id());
-  of.links->serve("cache_subscriber", services::all, cache_subscriber_actor(subscriber),
-                  std::move(short_turns));
+  of.links->serve("cache_subscriber", services::all, cache_subscriber_actor(subscriber));
   const auto ids = of.partition_ids();
   if (of.map->get())
     caf::anon_send(subscriber, grid_changed{of.nodes->queues(), {ids.begin(), ids.end()}});
@@ -241,8 +235,7 @@ result<void> keep_queue(node_state& node) {
   options.tell_news = tell_subscriber<v1::QueueNews>(of);
   options.router = node.router;
   auto queue = of.system.spawn(message_queue, std::move(options), of.ports.clock.get());
-  // Acknowledgements are many, and take a microsecond each.
-  of.links->serve("message_queue", 0, message_queue_actor(queue), {queue.id()});
+  of.links->serve("message_queue", 0, message_queue_actor(queue));
   of.links->on_peer([queue](const links::peer_event& event) {
     if (!event.up) caf::anon_send(queue, queue_peer_lost{event.node});
   });
@@ -263,18 +256,9 @@ near_cache_actor cache_part::of(std::uint64_t service, std::string_view type) co
   return found == caches.end() ? near_cache_actor() : near_cache_actor(found->second);
 }
 
-/// The only voter of a partition lends to its own node even without `metadata.read_lease`.
-static bool may_get_leases(const node_context& of) {
-  const auto& options = of.cluster.options;
-  const auto has_one_voter =
-      options.partition_replicas == 1 || of.cluster.nodes_with(role::database).size() == 1;
-  return options.read_lease || (has_one_voter && of.self.roles.contains(role::database));
-}
-
-static void start_leases(const node_context& of, const partition_router_actor& router,
-                         cache_part& made) {
-  if (!of.self.roles.contains(role::access) || !may_get_leases(of) || !of.ports.clock->since_boot())
-    return;
+static void start_leases(const node_state& node, cache_part& made) {
+  const auto& of = node.of;
+  if (!of.self.roles.contains(role::access) || !of.ports.clock->since_boot()) return;
   v1::LeaseHolder name;
   name.set_node(of.self.name);
   name.set_life(of.ports.random->next());
@@ -289,8 +273,21 @@ static void start_leases(const node_context& of, const partition_router_actor& r
       };
     made.leases->add_type(type, std::move(on_hit));
   }
-  made.lease_holder = spawn_lease_holder(of.system, made.leases, router);
-  of.links->serve(lease_holder_role, 0, made.lease_holder);
+  const auto holder = spawn_lease_holder(
+      of.system,
+      {.board = made.leases,
+       .router = node.router,
+       .ask_peer =
+           [links = of.links](const node_id& to, const v1::ConfirmLeases& request) {
+             links->tell<lease_confirmer_actor>(to, lease_confirmer_role, 0, request);
+           },
+       .ask_own_node =
+           [terms = node.database.terms, board = made.leases](const v1::ConfirmLeases& request) {
+             return terms->confirm(board->now(), request);
+           },
+       .counts = of.ports.counts});
+  of.links->serve(lease_holder_role, 0, lease_holder_actor(holder));
+  made.lease_holder = holder;
 }
 
 static near_caches start_caches(const node_context& of, const partition_router_actor& router,
@@ -321,11 +318,13 @@ static near_caches start_caches(const node_context& of, const partition_router_a
   return made;
 }
 
-static cache_part start_caches(const node_context& of, const partition_router_actor& router) {
+static cache_part start_caches(const node_state& node) {
+  const auto& of = node.of;
+  const partition_router_actor router = node.router;
   cache_part made;
   const auto wanted = services_of(of.cluster, of.self);
   if (!wanted.empty()) made.sampler = start_sampler(of, router);
-  start_leases(of, router, made);
+  start_leases(node, made);
   for (const auto& [service, types] : wanted)
     made.services.emplace(service, start_caches(of, router, made, service, types));
   if (made.services.empty() || of.cluster.nodes_with(role::queue).empty()) return made;
@@ -351,8 +350,17 @@ announcing_options announcing_of(const node_context& of) {
       std::ranges::copy_if(
           types, std::inserter(options.types, options.types.end()),
           [&](const std::string& type) { return is_subscribed(of.cluster, type); });
+  // A change that news have reported must arrive long before subscribers take it for lost.
+  options.window =
+      std::min(of.cluster.options.queue.window, cache_update::options().hole_grace / 6);
+  type_names with_values;
   for (const auto& type : options.types)
-    if (of.cluster.options.caches.at(type).values) options.carried.insert(type);
+    if (of.cluster.options.caches.at(type).values) with_values.insert(type);
+  // A validated cache serves an object only after its leader has lent it.
+  options.is_carried = [with_values, settings = of.settings](std::string_view type) {
+    return with_values.contains(type) &&
+           (type != cached::object || !settings->get()->caches.find(type)->second.validated);
+  };
   options.is_fed = [settings = of.settings](std::string_view type) {
     const auto now = settings->get();
     return std::ranges::any_of(now->feeds, [type](const topology::cache_feed& one) {
@@ -363,7 +371,7 @@ announcing_options announcing_of(const node_context& of) {
 }
 
 result<void> start_near_caches(node_state& node) {
-  node.caches = start_caches(node.of, node.router);
+  node.caches = start_caches(node);
   for (const auto& [service, caches] : node.caches.services)
     for (const auto& [type, cache] : caches) {
       node.keep(fmt::format("near cache of {} of service {}", type, services::name_of(service)),

@@ -1,4 +1,5 @@
 #include "actors/partition/leases/node_leases.hpp"
+#include "actors/partition/leases/replica_terms.hpp"
 #include "actors/partition/machine/catalog.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_inspection.hpp"
@@ -230,7 +231,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   options.lending = {[links = of.links](const node_id& node) {
                        return links->at<lease_holder_actor>(node, lease_holder_role);
                      },
-                     of.ports.counts.get(), made.lent};
+                     of.ports.counts.get(), made.lent, made.terms};
   options.scrub_interval = {of.settings, &topology::settings::scrub_interval};
   if (of.options.checkpoint_bytes > 0) options.checkpoint_bytes = of.options.checkpoint_bytes;
   if (of.options.observer)
@@ -317,6 +318,20 @@ static result<void> host_replicas(const node_context& of, const layout& map, con
   return {};
 }
 
+static void keep_lease_confirmer(node_state& node) {
+  const auto& of = node.of;
+  if (!of.ports.clock->since_boot()) return;
+  const auto confirm = [terms = node.database.terms, links = of.links,
+                        clock = of.ports.clock](const v1::ConfirmLeases& request) {
+    links->tell<lease_holder_actor>(request.from(), lease_holder_role, 0,
+                                    terms->confirm(clock->since_boot().value(), request));
+  };
+  const auto confirmer =
+      of.system.spawn([confirm]() -> lease_confirmer_actor::behavior_type { return {confirm}; });
+  of.links->serve(lease_confirmer_role, 0, confirmer);
+  node.keep("lease confirmer", confirmer);
+}
+
 result<void> keep_database(node_state& node) {
   node.database.leader_known =
       [router = node.router, envoy = node.region.envoy, steward = node.steward,
@@ -332,6 +347,7 @@ result<void> keep_database(node_state& node) {
   made.keeper = start_keeper(of, node.link);
   node.keep("state keeper", made.keeper);
   made.lent = std::make_shared<leases::node_leases>();
+  keep_lease_confirmer(node);
   // The rows that are not written yet must fit well into what the disk keeps free.
   made.memory =
       std::make_shared<row_memory>(memory_settings(of).rows, disk_reserve(of.ports.storage) / 4);

@@ -82,6 +82,7 @@ result<void> keep_nfs_gateway(node_state& node) {
   for (const auto type : {cached::bucket, cached::file, cached::user})
     cluster->caches.emplace(type, node.caches.of(services::s3, type));
   cluster->leases = node.caches.leases;
+  cluster->lease_holder = node.caches.lease_holder;
   if (node.storage.at_hand) cluster->at_hand = std::bind_front(range_at_hand, node.storage.at_hand);
   try {
     if (!set.nfs.keytab.empty() && of.options.own_threads) kerberos::check_keytab(set.nfs.keytab);

@@ -124,6 +124,7 @@ struct database_part {
   std::shared_ptr<rest::rest_board> rest;  ///< null: its partitions never rest
   std::shared_ptr<row_memory> memory;
   std::shared_ptr<leases::node_leases> lent;
+  std::shared_ptr<leases::replica_terms> terms;  ///< on every node
   leader_listener leader_known;
   std::function<void(partition_id, const partition_actor&, const std::string& target)>
       events_waiting;
@@ -149,7 +150,7 @@ struct cache_part {
   coherence_sampler_actor sampler;                  ///< null: nobody measures
   watching::desk watches;                           ///< of access nodes that have a subscriber
   std::shared_ptr<cluster_io::lease_board> leases;  ///< null: the node holds none
-  lease_holder_actor lease_holder;
+  lease_check_actor lease_holder;
   /// What the service looks things up in; empty: it has none, and asks.
   const near_caches& of(std::uint64_t service) const;
   /// Its cache of one type; null: it has none.

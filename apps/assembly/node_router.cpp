@@ -1,3 +1,4 @@
+#include "actors/partition/leases/replica_terms.hpp"
 #include "actors/partition_router/router_pool.hpp"
 #include "actors/partition_router/secret_gate.hpp"
 #include "apps/assembly/node_sealing.hpp"
@@ -33,6 +34,8 @@ result<void> start_router(node_state& node) {
   options.find = [links = node.of.links](const node_id& at, partition_id id) {
     return links->at<partition_actor>(at, "partition", id);
   };
+  node.database.terms = std::make_shared<leases::replica_terms>(options.self);
+  options.own_term = std::bind_front(&leases::replica_terms::term_of, node.database.terms);
   constexpr unsigned processors_per_router = 4;
   std::vector<partition_router_shell> routers(
       std::max(1U, node.processors() / processors_per_router));

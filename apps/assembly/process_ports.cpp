@@ -13,6 +13,7 @@
 #include "runtime/outlets/outlet.hpp"
 #include "runtime/rpc/start_tls.hpp"
 #include "runtime/s3_client/transport.hpp"
+#include "runtime/scheduling/input_threads.hpp"
 #include "runtime/unix_users/port.hpp"
 
 #include <unistd.h>
@@ -43,6 +44,10 @@ int socket_threads() { return static_cast<int>(std::max(usable_threads() / 2, 1U
 
 /// Control links carry few bytes, and most of their frames leave from the sender's thread.
 int control_threads() { return std::max(socket_threads() / 2, 1); }
+
+std::shared_ptr<sockets::io_threads> threads_with_turns(int count, const char* name) {
+  return std::make_shared<sockets::io_threads>(count, name, scheduling::start_input_threads);
+}
 
 result<void> open_leg_port(process_ports& made, const topology::cluster& of,
                            const topology::node& self) {
@@ -77,8 +82,7 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   wire.wildcard = !self.bind.empty();
   wire.peers = addresses(of, &topology::node::control);
   wire.identity = tls;
-  wire.threads = threads ? std::move(threads)
-                         : std::make_shared<sockets::io_threads>(control_threads(), "control");
+  wire.threads = threads ? std::move(threads) : threads_with_turns(control_threads(), "control");
   wire.guests = of.options.joins_by_seed;
   auto wires = links::make_tls_wire(wire, *made.counts);
   if (!wires) return failed("node.control_not_made", self.control.text(), wires.error());
@@ -140,8 +144,7 @@ result<void> open_s3(process_ports& made, const topology::cluster& of, const top
   if (!further) return further.error();
   if (!self.balancer) options.endpoints = *further;
   options.host_id = self.name;
-  options.given_threads = made.line_threads =
-      std::make_shared<sockets::io_threads>(socket_threads(), "s3");
+  options.given_threads = made.line_threads = threads_with_turns(socket_threads(), "s3");
   options.traffic = made.direct = std::make_shared<http::client_traffic>();
   open_legs(made, of, self);
   if (auto done = open_leg_port(made, of, self); !done) return done;
@@ -227,8 +230,8 @@ result<void> open_nfs(process_ports& made, const topology::settings& all,
   const auto tls =
       set.certificate.empty() ? sockets::tls_context() : rpc::server_tls(set.certificate, set.key);
   if (!tls) return failed("node.nfs_certificate_not_read", set.certificate, tls.error());
-  made.nfs_threads = self.balancer ? made.line_threads
-                                   : std::make_shared<sockets::io_threads>(socket_threads(), "nfs");
+  made.nfs_threads =
+      self.balancer ? made.line_threads : threads_with_turns(socket_threads(), "nfs");
   made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, *tls, nullptr,
                                                     rpc::answer_tls_probe, *further);
   return {};

@@ -50,7 +50,7 @@ answer<v1::QueryReply> actor_client::ask(v1::Route to, v1::PartitionQuery query)
 
 std::optional<cache_answer> actor_client::leased(std::string_view type, std::string_view key) {
   auto held = with_->leases ? with_->leases->find(type, key) : std::nullopt;
-  if (held && with_->hops && !trace_id_.empty()) {
+  if (held && held->confirmed && with_->hops && !trace_id_.empty()) {
     auto step = hop_since({hop::kind::cache, type}, hop_time(actor_));
     step.detail = "leased";
     with_->hops->add(std::move(step));
@@ -58,8 +58,43 @@ std::optional<cache_answer> actor_client::leased(std::string_view type, std::str
   return held;
 }
 
+coro::async<bool> actor_client::confirm(std::vector<leased_item> items) {
+  check_leases open;
+  for (const auto& one : items)
+    if (!one.answer.lease->holds()) open.all.push_back(one.answer.lease);
+  return coro::async<bool>{[this, open = std::move(open),
+                            items = std::move(items)](auto done) mutable {
+    const call_name name{hop::kind::cache, items.empty() ? "" : items.front().type};
+    auto conclude = [board = with_->leases, items = std::move(items), done](result<bool> current) {
+      const auto is_served = current && *current;
+      for (const auto& one : items)
+        if (is_served && !one.answer.confirmed) board->count_hit(one);
+      done(is_served);
+    };
+    if (open.all.empty()) return conclude(true);
+    call<bool, leases_checked>(
+        with_->lease_holder, with_->cache_timeout, std::move(open),
+        [](leases_checked checked) { return checked.are_current; }, name)
+        .then(std::move(conclude));
+  }};
+}
+
 answer<cache_answer> actor_client::look_up(std::string_view type, std::string key, bool confirmed) {
-  if (auto held = leased(type, key)) return coro::ready(result<cache_answer>(std::move(*held)));
+  auto held = leased(type, key);
+  if (!held) return ask_cache(type, std::move(key), confirmed);
+  if (held->confirmed) return coro::ready(result<cache_answer>(std::move(*held)));
+  return answer<cache_answer>{
+      [this, confirmed, item = leased_item{type, std::move(key), std::move(*held)}](auto done) {
+        confirm({item}).then([this, confirmed, item, done](bool is_current) mutable {
+          if (!is_current) return ask_cache(item.type, std::move(item.key), confirmed).then(done);
+          item.answer.confirmed = true;
+          done(std::move(item.answer));
+        });
+      }};
+}
+
+answer<cache_answer> actor_client::ask_cache(std::string_view type, std::string key,
+                                             bool confirmed) {
   // It gives up after the router, with the router's error.
   return call<cache_answer, cache_answer>(cache(type), with_->metadata_timeout + 2 * grace,
                                           cache_look_up{std::move(key), confirmed, trace_id_},

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "messages/kms/service.hpp"
+#include "messages/lease_holder.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
@@ -45,6 +46,7 @@ struct setup {
   kms::service_actor key_service{};
   callback_sender send_callback{};
   std::shared_ptr<lease_board> leases{};
+  lease_check_actor lease_holder{};
 };
 
 class actor_client : public virtual cluster_client {
@@ -65,6 +67,7 @@ public:
   answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) override;
   answer<cache_answer> look_up(std::string_view type, std::string key, bool confirmed) override;
   std::optional<cache_answer> leased(std::string_view type, std::string_view key) override;
+  coro::async<bool> confirm(std::vector<leased_item> items) override;
   answer<std::uint64_t> begin_write(std::string_view type, std::string key) override;
   answer<void> end_write(std::string_view type, cache_written what) override;
   answer<void> open_write(v1::Item item) override;
@@ -102,6 +105,7 @@ protected:
 private:
   template <class Reply>
   void end_step(const call_name& name, std::chrono::nanoseconds began, const Reply& reply);
+  answer<cache_answer> ask_cache(std::string_view type, std::string key, bool confirmed);
   near_cache_actor cache(std::string_view type) const;
   void count_query(std::string_view type) const;
   bool take_at_hand(const v1::Layout& layout, std::uint64_t offset, std::uint64_t length);

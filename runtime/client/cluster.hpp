@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <memory>
+#include <vector>
 
 namespace dunlin::kms {
 struct keyring;
@@ -33,9 +34,14 @@ public:
   /// Reads an item of a type in messages/cache_types.hpp. With `confirmed` the answer is
   /// current, because the leader has been asked or has lent a lease.
   virtual answer<cache_answer> look_up(std::string_view type, std::string key, bool confirmed) = 0;
-  /// Returns the item if this node has a lease on it. It sends no message.
+  /// Returns the item if this node has a lease on it. It sends no message, so an answer that is not
+  /// `confirmed` may be outdated, and must pass confirm() before anything is derived from it.
   virtual std::optional<cache_answer> leased(std::string_view /*type*/, std::string_view /*key*/) {
     return std::nullopt;
+  }
+  /// Returns whether all these items have stayed the same from their reads until this call.
+  virtual coro::async<bool> confirm(std::vector<leased_item> /*items*/) {
+    return coro::ready(false);
   }
   /// Takes a ticket before a command that changes the item. end_write() must always follow.
   virtual answer<std::uint64_t> begin_write(std::string_view type, std::string key) = 0;

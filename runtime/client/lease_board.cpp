@@ -1,5 +1,6 @@
 #include "runtime/client/lease_board.hpp"
 
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -24,6 +25,7 @@ auto order_of(const v1::LeaseSession& id) { return std::pair(id.term(), id.numbe
 /// All leases that end at the same time. One that has been replaced never holds again.
 struct lease_board::session {
   std::atomic<time::rep> until = 0;
+  std::atomic<bool> can_be_confirmed = false, is_replaced = false;
   std::unordered_map<std::uint64_t, std::weak_ptr<recall_flag>> rows;
   std::size_t sweep_at = 0;
 
@@ -43,6 +45,7 @@ struct lease_board::session {
 /// What the node knows of one partition's leader.
 struct lease_board::lender {
   partition_id partition = 0;
+  node_id confirmer;  ///< empty: the leases hold by the clock
   v1::LeaseSession id;
   std::uint64_t recalls = 0;
   std::shared_ptr<session> current = std::make_shared<session>();
@@ -52,18 +55,32 @@ struct lease_board::lender {
   std::atomic<bool> is_renewing = false;
 
   void drop_leases() {
-    current->until = 0;
+    current->is_replaced = true;
+    confirmer.clear();
     current->rows.clear();
     current = std::make_shared<session>();
     renew_at.reset();
+  }
+
+  v1::RenewLeases taken() const {
+    v1::RenewLeases made;
+    *made.mutable_session() = id;
+    made.set_recalls(recalls);
+    return made;
   }
 };
 
 // A grant sets its recalls before it moves the end, so they are read in the other order.
 bool lease_board::lease::holds() const {
-  return board_->now().count() < during_->until &&
-         std::ranges::none_of(is_recalled_, [](const auto& flag) { return flag->load(); });
+  return board_->now().count() < during_->until && !is_recalled();
 }
+
+bool lease_board::lease::is_recalled() const {
+  return during_->is_replaced ||
+         std::ranges::any_of(is_recalled_, [](const auto& flag) { return flag->load(); });
+}
+
+partition_id lease_board::lease::partition() const { return from_->partition; }
 
 lease_board::item::item(std::shared_ptr<lease_board> board, std::string_view type, std::string key,
                         std::shared_ptr<const lease> under, cache_answer answer)
@@ -100,18 +117,38 @@ std::optional<cache_answer> lease_board::find(std::string_view type, std::string
   auto& table = of_type->second;
   std::shared_lock lock(table.guard);
   const auto found = table.all.find(key);
-  if (found == table.all.end() || !found->second->lease_->holds()) return std::nullopt;
+  if (found == table.all.end()) return std::nullopt;
   auto& held = *found->second;
+  const auto& under = *held.lease_;
+  const auto holds = under.holds();
+  if (!holds && (!under.during_->can_be_confirmed || under.is_recalled())) return std::nullopt;
   held.is_used_.store(true, std::memory_order_relaxed);
   auto answer = held.answer_;
-  auto& from = *held.lease_->from_;
   lock.unlock();
+  answer.confirmed = holds;
+  if (!holds) return answer;
+  earn_renewal(*under.from_);
+  count_hit(table, key, answer);
+  return answer;
+}
+
+void lease_board::count_hit(item_table& table, std::string_view key, const cache_answer& answer) {
   DUNLIN_REACHED("lease.hit");
-  earn_renewal(from);
   ++table.hits;
   if (!answer.record && !answer.reply) ++table.absent_hits;
   if (table.watch) table.watch(key, answer);
-  return answer;
+}
+
+void lease_board::count_hit(const leased_item& confirmed) {
+  auto answer = confirmed.answer;
+  answer.confirmed = true;
+  count_hit(items_.at(confirmed.type), confirmed.key, answer);
+}
+
+void lease_board::forget(std::string_view type) {
+  auto& table = items_.at(type);
+  const std::scoped_lock lock(table.guard);
+  table.all.clear();
 }
 
 lease_board::hit_counts lease_board::hits(std::string_view type) const {
@@ -158,10 +195,18 @@ std::optional<v1::RenewLeases> lease_board::take(const v1::LeaseRecalls& recalls
   const std::scoped_lock lock(guard_);
   auto& from = lender_of(recalls.partition());
   if (!take_recalls(from, recalls)) return std::nullopt;
-  v1::RenewLeases taken;
-  *taken.mutable_session() = from.id;
-  taken.set_recalls(from.recalls);
-  return taken;
+  return from.taken();
+}
+
+lease_board::loan lease_board::loan_from(partition_id partition) {
+  const std::scoped_lock lock(guard_);
+  const auto& from = lender_of(partition);
+  return {from.confirmer, from.taken()};
+}
+
+void lease_board::drop(partition_id partition, const v1::LeaseSession& session) {
+  const std::scoped_lock lock(guard_);
+  if (auto& from = lender_of(partition); order_of(from.id) == order_of(session)) from.drop_leases();
 }
 
 std::shared_ptr<const lease_board::lease> lease_board::take(const v1::LeaseGrant& grant,
@@ -169,10 +214,17 @@ std::shared_ptr<const lease_board::lease> lease_board::take(const v1::LeaseGrant
   const std::scoped_lock lock(guard_);
   const auto partition = grant.recalls().partition();
   auto& from = lender_of(partition);
-  if (!take_recalls(from, grant.recalls()) || grant.recalls().count() < from.recalls)
+  if (!take_recalls(from, grant.recalls())) return nullptr;
+  if (grant.recalls().count() < from.recalls && !planted<"overtaken_grant_used">()) {
+    DUNLIN_REACHED("lease.grant_overtaken");
     return nullptr;
+  }
+  from.confirmer = grant.lender();
+  from.current->can_be_confirmed = !from.confirmer.empty();
   const time valid{static_cast<time::rep>(grant.valid_us())};
-  if ((asked_at + valid).count() > from.current->until) {
+  if (valid == time{}) {
+    from.renew_at.reset();
+  } else if ((asked_at + valid).count() > from.current->until) {
     from.current->until = (asked_at + valid).count();
     from.renew_at = asked_at + valid / 2;
   }
@@ -203,10 +255,7 @@ v1::RenewLeases lease_board::begin_renewal(partition_id partition) {
   constexpr std::chrono::milliseconds pause_min{10};
   const auto left = time{from.current->until} - now();
   from.renew_at = now() + std::max<time>(left / 2, pause_min);
-  v1::RenewLeases wish;
-  *wish.mutable_session() = from.id;
-  wish.set_recalls(from.recalls);
-  return wish;
+  return from.taken();
 }
 
 void lease_board::give_up_renewal(partition_id partition) {

@@ -31,6 +31,8 @@ public:
   class lease final : public read_lease {
   public:
     bool holds() const override;
+    bool is_recalled() const override;
+    partition_id partition() const override;
 
   private:
     friend lease_board;
@@ -76,7 +78,12 @@ public:
   const v1::LeaseHolder& name() const { return name_; }
   time now() const { return clock_(); }
 
+  /// Returns an item that is not recalled. It counts as a hit only if it is `confirmed`, which
+  /// means that the clock proves it current. Otherwise its reader needs a confirmation.
   std::optional<cache_answer> find(std::string_view type, std::string_view key);
+  void count_hit(const leased_item& confirmed);
+  /// No present item of the type is found any more.
+  void forget(std::string_view type);
   hit_counts hits(std::string_view type) const;
 
   /// Takes the grant of a query that was sent at `asked_at`. Returns the lease on its rows, or null
@@ -84,6 +91,14 @@ public:
   std::shared_ptr<const lease> take(const v1::LeaseGrant& grant, time asked_at);
   /// Returns the acknowledgement, or nothing if the node must not give one.
   std::optional<v1::RenewLeases> take(const v1::LeaseRecalls& recalls);
+
+  struct loan {
+    node_id lender;  ///< empty: the leases cannot be confirmed
+    v1::RenewLeases taken;
+  };
+  loan loan_from(partition_id partition);
+  /// Drops the partition's leases if they are still those of this session.
+  void drop(partition_id partition, const v1::LeaseSession& session);
 
   /// Returns when the partition's leases should be renewed. After none, the next hit calls `wake`.
   std::optional<time> next_renewal(partition_id partition);
@@ -102,6 +117,7 @@ private:
   lender& lender_of(partition_id partition);
   bool take_recalls(lender& from, const v1::LeaseRecalls& recalls);
   void earn_renewal(lender& from);
+  static void count_hit(item_table& table, std::string_view key, const cache_answer& answer);
 
   v1::LeaseHolder name_;
   std::function<time()> clock_;

@@ -68,7 +68,16 @@ class disk {
 public:
   virtual ~disk() = default;
 
-  enum class mode { read, read_write, create };  ///< create: read_write, made if missing
+  enum class mode {
+    read,
+    read_write,
+    create,  ///< read_write, made if missing
+    /// As read_write, but past the page cache. The offset, size and address of a write must be
+    /// multiples of direct_block_bytes, or it is invalid_argument. A write that fails may have been
+    /// done in part. A file system may refuse this mode.
+    direct,
+  };
+  static constexpr std::size_t direct_block_bytes = 4096;
 
   virtual result<std::unique_ptr<file>> open(const std::string& path, mode how) = 0;
   virtual result<bool> exists(const std::string& path) = 0;

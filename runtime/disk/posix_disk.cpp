@@ -153,10 +153,11 @@ result<std::unique_ptr<file>> posix_disk::open(const std::string& path, mode how
   if (path.empty() || !stays_below_root(path)) return ec::invalid_argument;
   int flags = O_CLOEXEC | O_NOFOLLOW | (how == mode::read ? O_RDONLY : O_RDWR);
   if (how == mode::create) flags |= O_CREAT;
+  if (how == mode::direct) flags |= O_DIRECT;
   const int fd = ::openat(root_, path.c_str(), flags, 0600);
   if (fd < 0) return from_errno();
   // Noting the time of a read may wait for the journal. Only a file's owner can do without.
-  (void)::fcntl(fd, F_SETFL, O_NOATIME);
+  (void)::fcntl(fd, F_SETFL, flags | O_NOATIME);
   return std::unique_ptr<file>(new posix_file(fd));
 }
 

@@ -13,6 +13,7 @@
 #pragma once
 
 #include "runtime/clock.hpp"
+#include "runtime/disk/appender.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/guarded.hpp"
 #include "runtime/extents/index_rows.hpp"
@@ -42,7 +43,7 @@ struct extent_options {
   std::uint64_t extent_bytes_max = 256u << 20;
   std::uint64_t reserve_bytes_max = 64u
                                     << 20;     ///< kept free: the smaller of it and 5 % of the disk
-  std::uint64_t long_page_bytes = 256u << 10;  ///< such a page leaves memory once it is synced
+  std::uint64_t long_page_bytes = 256u << 10;  ///< such a page is written past the page cache
   std::size_t open_files_max = 64;
   std::size_t places_at_hand_max = 26'000;  ///< two tables of about 1 MiB, when they are full
   std::size_t rows_per_commit = 256;        ///< index rows in one lazy transaction
@@ -83,7 +84,7 @@ public:
   /// already_exists. disk_full while less than the reserve is free. damaged if the bytes do not
   /// have the given block sums.
   result<void> append(const new_page& page);
-  /// Makes every page appended since the last call durable, with one sync of the file. After an
+  /// Makes every page appended since the last call durable, with one write and one sync. After an
   /// error none of them must be taken for held, and the file is never written again.
   result<void> sync();
   result<std::uint64_t> free(const std::string& first, std::uint64_t count) override;
@@ -149,9 +150,10 @@ public:
 
 private:
   using place = page_place;
-  /// Appended, not yet synced.
+  /// Appended, not yet written.
   struct pending_page {
     place where;
+    std::string header;
     buffer bytes;
     std::string listing;
   };
@@ -229,6 +231,7 @@ private:
                           std::int64_t written_ms);
   result<void> make_room(std::uint64_t bytes);
   result<void> start_extent();
+  result<void> write_batch(const std::map<std::string, pending_page>& batch);
   result<void> sync_pending();
   result<void> checkpoint_after(std::size_t commits);
   result<void> checkpoint_if_due() { return checkpoint_after(options_.commits_per_checkpoint); }
@@ -280,8 +283,10 @@ private:
   std::uint32_t active_ = 0;  // extent that grows, made in this life; 0: none
   std::uint32_t numbers_used_ = 0;
   std::shared_ptr<file> active_file_;
+  std::optional<appender> active_writer_;
   std::uint64_t active_end_ = 0;
   std::map<std::string, pending_page> pending_;
+  disk_space batch_space_;  // what the disk will have free after the pending pages
   bool has_listed_ = false;
   std::deque<std::uint32_t> unchecked_;    // extents, the missing ones first
   std::vector<std::uint32_t> unreadable_;  // extents whose check has failed

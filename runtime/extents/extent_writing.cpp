@@ -4,7 +4,10 @@
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <algorithm>
+#include <array>
 #include <limits>
+#include <ranges>
 #include <set>
 
 namespace dunlin::extents {
@@ -25,9 +28,12 @@ result<void> extent_store::refuse_if_odd(const new_page& page) const {
 }
 
 result<void> extent_store::refuse_if_full(std::uint64_t more) {
-  const auto now = space();
-  if (!now) return now.error();
-  if (now->free_bytes < reserve(*now) + more || room_in(*now) == 0) {
+  if (pending_.empty()) {
+    const auto now = space();
+    if (!now) return now.error();
+    batch_space_ = *now;
+  }
+  if (batch_space_.free_bytes < reserve(batch_space_) + more || room_in(batch_space_) == 0) {
     DUNLIN_REACHED("extents.full_disk_refused");
     return ec::disk_full;
   }
@@ -77,6 +83,7 @@ result<void> extent_store::start_extent() {
   numbers_used_ = number;
   active_ = number;
   active_file_ = std::move(data);
+  active_writer_.emplace(disk_, path_of(number), *active_file_);
   active_end_ = step_bytes;
   for (const auto other : empty)
     drop_if_empty(other);
@@ -118,11 +125,39 @@ result<void> extent_store::write_page(const new_page& page, std::vector<std::uin
     const lock guard(mutex_);
     salt = extents_[active_].salt;
   }
-  if (auto done = active_file_->pwrite(where.offset, encode(header, salt)); !done) return done;
-  if (auto done = active_file_->pwrite(where.offset + where.header_bytes, *page.bytes); !done)
-    return done;
   active_end_ = where.end();
-  pending_[page.page] = {where, page.bytes, encode_listing(header)};
+  batch_space_.free_bytes -= bytes;
+  pending_[page.page] = {where, encode(header, salt), page.bytes, encode_listing(header)};
+  return {};
+}
+
+/// Long pages pass by the page cache. Uploads would otherwise push what is read out of the memory
+/// of every replica's machine (decision 0025).
+result<void> extent_store::write_batch(const std::map<std::string, pending_page>& batch) {
+  static_assert(step_bytes == appender::block_bytes);
+  static constexpr std::array<char, step_bytes> zeros{};
+  std::vector<const pending_page*> pages;
+  for (const auto& [id, one] : batch)
+    pages.push_back(&one);
+  std::ranges::sort(pages, {}, [](const pending_page* one) { return one->where.offset; });
+  const auto path_for = [&](const pending_page* one) {
+    return one->where.length >= options_.long_page_bytes ? appender::path::direct
+                                                         : appender::path::buffered;
+  };
+  const auto is_one_write = [&](const pending_page* one, const pending_page* next) {
+    return path_for(one) == path_for(next) && one->where.end() == next->where.offset;
+  };
+  for (const auto& run : pages | std::views::chunk_by(is_one_write)) {
+    std::vector<std::string_view> pieces;
+    for (const auto* one : run) {
+      const auto& at = one->where;
+      const auto padding = at.end() - at.offset - one->header.size() - at.length;
+      pieces.insert(pieces.end(), {one->header, *one->bytes, {zeros.data(), padding}});
+    }
+    if (auto done = active_writer_->write(run.front()->where.offset, pieces, path_for(run.front()));
+        !done)
+      return done;
+  }
   return {};
 }
 
@@ -137,21 +172,21 @@ result<void> extent_store::sync() {
 result<void> extent_store::sync_pending() {
   if (pending_.empty()) return {};
   const auto batch = std::exchange(pending_, {});
-  auto done = planted(bug::page_acknowledged_before_sync) ? result<void>() : active_file_->sync();
+  auto done = write_batch(batch);
+  if (done && !planted(bug::page_acknowledged_before_sync)) done = active_file_->sync();
   if (!done) {
     // Nothing is known of a file after a failed sync (disk.hpp), so it grows no further.
     active_ = 0;
+    active_writer_.reset();
     active_file_.reset();
   } else {
-    drop_long_pages(batch);
+    if (!active_writer_->can_write_directly()) drop_long_pages(batch);
     done = index_batch(batch);
   }
   if (!done) lost_ = done.error();
   return done;
 }
 
-/// Else uploads would push what is read out of the memory of every replica's machine, and each
-/// would pay for memory that is touched for the first time (decision 0025).
 void extent_store::drop_long_pages(const std::map<std::string, pending_page>& durable) {
   for (const auto& [page, pending] : durable)
     if (const auto& at = pending.where; at.length >= options_.long_page_bytes)

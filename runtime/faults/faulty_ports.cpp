@@ -65,7 +65,6 @@ public:
   }
 
   void stop() override { below_.stop(); }
-  bool takes_turns() const override { return below_.takes_turns(); }
 
 private:
   links::wire_port& below_;

@@ -27,34 +27,35 @@ std::string cache_key(const std::string& bucket_id, const Query& query) {
   return key;
 }
 
-task<leased_reply> read_leased(cluster_client& cluster, const std::string& bucket_id,
-                               const Query& query, lease_pacer& pacer,
-                               std::chrono::milliseconds now, std::chrono::milliseconds delay) {
+task<leased_reply> leased_reader::read(const Query& query, std::chrono::milliseconds delay) {
   leased_reply found;
-  auto key = cache_key(bucket_id, query);
+  auto key = cache_key(bucket_id_, query);
   for (int step = 0; step < leased_steps_max; ++step) {
-    auto said = cluster.leased(cached::file, key);
+    auto said = cluster_.leased(cached::file, key);
     if (!said) {
-      if (!pacer.may_ask(key, now, delay)) break;
-      auto looking = cluster.look_up(cached::file, key, true);
+      if (!pacer_.may_ask(key, now_, delay)) break;
+      auto looking = cluster_.look_up(cached::file, key, true);
       auto fetched = co_await looking;
       if (!fetched) break;
       said = std::move(*fetched);
+      said->confirmed = true;
       found.is_bounded = said->age_max.count() > 0;
-      if (said->lease) pacer.note_lent(key, now);
+      if (said->lease) pacer_.note_lent(key, now_);
     }
     if (!said->reply) break;
-    auto reply = std::static_pointer_cast<const Reply>(std::move(said->reply));
+    auto reply = std::static_pointer_cast<const Reply>(said->reply);
+    const auto has_lease = said->lease != nullptr;
+    found.is_current = step == 0 && said->confirmed;
+    if (has_lease) items_.push_back({cached::file, std::move(key), std::move(*said)});
     if (reply->error() != ERR_ELSEWHERE) {
       found.reply = std::move(reply);
-      found.lease = std::move(said->lease);
+      found.has_lease = has_lease;
       break;
     }
     // These rows are about to change, and with them the key of the next step.
-    if (!said->lease) break;
-    found.earlier_leases.push_back(std::move(said->lease));
+    if (!has_lease) break;
     DUNLIN_REACHED("files.leased_step_followed");
-    key = key_of_next_step(bucket_id, query, *reply);
+    key = key_of_next_step(bucket_id_, query, *reply);
   }
   co_return found;
 }

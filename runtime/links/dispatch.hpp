@@ -13,7 +13,6 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <set>
 #include <typeindex>
 
 namespace dunlin::links {
@@ -47,7 +46,6 @@ struct served_role {
   std::type_index type = typeid(void);
   std::map<std::string, served_handler, std::less<>> calls;
   std::map<std::string, note_handler, std::less<>> notes;
-  std::set<caf::actor_id> short_turns;  ///< those that may run where a note is read
 };
 
 namespace detail {
@@ -110,12 +108,10 @@ void add_handlers(served_role& role, caf::detail::type_list<Signatures...>) {
 
 /// Compiles only for roles whose every message is Protobuf.
 template <class Role>
-std::shared_ptr<const served_role> make_served_role(const Role& handle,
-                                                    std::set<caf::actor_id> short_turns = {}) {
+std::shared_ptr<const served_role> make_served_role(const Role& handle) {
   auto role = std::make_shared<served_role>();
   role->handle = caf::actor_cast<caf::strong_actor_ptr>(handle);
   role->type = typeid(Role);
-  role->short_turns = std::move(short_turns);
   detail::add_handlers<Role>(*role, typename Role::signatures{});
   return role;
 }

@@ -16,8 +16,8 @@ link_directory::entry link_directory::open(caf::actor_system& system,
   if (stopped_) return {};
   auto& made = entries_[peer];
   if (made) return made;
-  made.lane = std::make_shared<note_lane>(shared->options.self, peer, shared->table,
-                                          shared->port.takes_turns(), shared->figures);
+  made.lane =
+      std::make_shared<note_lane>(shared->options.self, peer, shared->table, shared->figures);
   // The actor does nothing until its first message, so it cannot dial before the links start.
   made.link = system.spawn<caf::lazy_init>(link, shared, peer, made.lane);
   return made;

@@ -58,13 +58,9 @@ public:
 
   /// Peers' calls to (role, instance) reach `handle` from now on; a dead handle answers
   /// unavailable.
-  ///
-  /// `short_turns`: actors, mostly the handle's own and those it hands on to, whose turns take but
-  /// a few microseconds: a one-way message is handled by them on the thread that has read it.
   template <class Role>
-  void serve(const std::string& role, std::uint64_t instance, const Role& handle,
-             std::set<caf::actor_id> short_turns = {}) {
-    table_->serve({role, instance}, make_served_role(handle, std::move(short_turns)));
+  void serve(const std::string& role, std::uint64_t instance, const Role& handle) {
+    table_->serve({role, instance}, make_served_role(handle));
   }
   void withdraw(const std::string& role, std::uint64_t instance);
 

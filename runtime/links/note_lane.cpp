@@ -1,7 +1,6 @@
 #include "runtime/links/note_lane.hpp"
 
 #include "runtime/links/frames.hpp"
-#include "runtime/scheduling/turns_here.hpp"
 
 #include <caf/send.hpp>
 
@@ -50,11 +49,10 @@ wire_words read_frame(std::uint64_t wire, const std::string& bytes) {
 }
 
 note_lane::note_lane(node_id self, node_id peer, std::shared_ptr<const link_table> table,
-                     bool takes_turns, metrics& figures)
+                     metrics& figures)
     : self_{std::move(self)},
       peer_{std::move(peer)},
       table_{std::move(table)},
-      takes_turns_{takes_turns},
       figures_{figures, peer_} {}
 
 void note_lane::open(std::uint64_t id, wire_ptr wire) {
@@ -132,37 +130,20 @@ bool note_lane::deliver_all(const v1::LinkFrame& frame) {
       !std::all_of(frame.more().begin(), frame.more().end(), is_note))
     return false;
   heard_.store(true, std::memory_order_relaxed);
-  deliver_here(frame.envelope());
+  deliver(frame.envelope(), nullptr);
   for (const auto& next : frame.more())
-    deliver_here(next);
+    deliver(next, nullptr);
   return true;
 }
 
-std::shared_ptr<const served_role> note_lane::role_of(const v1::Envelope& envelope) const {
-  if (envelope.to().node() != self_) return nullptr;
-  return table_->find({envelope.to().role(), envelope.to().instance()});
-}
-
-void note_lane::hand_over(const served_role* role, const v1::Envelope& envelope,
-                          caf::execution_unit* context) {
+void note_lane::deliver(const v1::Envelope& envelope, caf::execution_unit* context) {
+  const auto& to = envelope.to();
+  const auto role = to.node() == self_ ? table_->find({to.role(), to.instance()}) : nullptr;
   if (role == nullptr) return figures_.dropped.add();
   const auto handler = role->notes.find(envelope.message());
   if (handler == role->notes.end()) return figures_.dropped.add();
   if (!handler->second(peer_, envelope.payload(), context)) return figures_.dropped.add();
   figures_.served.add();
-}
-
-void note_lane::deliver(const v1::Envelope& envelope, caf::execution_unit* context) {
-  hand_over(role_of(envelope).get(), envelope, context);
-}
-
-void note_lane::deliver_here(const v1::Envelope& envelope) {
-  const auto role = role_of(envelope);
-  if (!takes_turns_ || !role || role->short_turns.empty())
-    return hand_over(role.get(), envelope, nullptr);
-  scheduling::turns_here turns{*role->handle->home_system, role->short_turns};
-  hand_over(role.get(), envelope, &turns);
-  turns.run();
 }
 
 }  // namespace dunlin::links

@@ -28,9 +28,7 @@ wire_words read_frame(std::uint64_t wire, const std::string& bytes);
 /// One per peer, for as long as its link. Thread safe.
 class note_lane {
 public:
-  /// `takes_turns`: frames are read on a thread that may run actors.
-  note_lane(node_id self, node_id peer, std::shared_ptr<const link_table> table, bool takes_turns,
-            metrics& figures);
+  note_lane(node_id self, node_id peer, std::shared_ptr<const link_table> table, metrics& figures);
 
   // ---- the link's ----
 
@@ -62,10 +60,6 @@ public:
   void read(std::uint64_t wire, std::string bytes, const link_actor& link);
 
 private:
-  void deliver_here(const v1::Envelope& envelope);
-  std::shared_ptr<const served_role> role_of(const v1::Envelope& envelope) const;
-  void hand_over(const served_role* role, const v1::Envelope& envelope,
-                 caf::execution_unit* context);
   template <class Message>
   void hand_on(const link_actor& link, Message message);
   bool deliver_all(const v1::LinkFrame& frame);
@@ -75,7 +69,6 @@ private:
 
   const node_id self_, peer_;
   const std::shared_ptr<const link_table> table_;
-  const bool takes_turns_;
   link_figures figures_;
   std::atomic<std::uint64_t> live_{0};  ///< its id; zero: none
   std::atomic<bool> sent_{false}, heard_{false};

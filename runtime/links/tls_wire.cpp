@@ -107,7 +107,7 @@ bool stream_wire::send(buffer head, buffer body) {
   return true;
 }
 
-/// Posted: whoever sends may be on the strand already (turns of actors on the port's thread), where
+/// Posted: whoever sends may be on the strand already (a handler of a frame), where
 /// a coroutine begins at once, and would wait for the guard that send() holds.
 void stream_wire::start_writing() {
   boost::asio::post(stream_->executor(), [self = shared_from_this()] {
@@ -306,7 +306,6 @@ public:
   }
 
   void stop() override { threads_->stop(); }
-  bool takes_turns() const override { return true; }
   std::uint16_t port() const override { return keeper_->port(); }
   void add_peer(const node_id& peer, const endpoint& where) override {
     keeper_->add_peer(peer, where);

@@ -27,7 +27,7 @@ struct hop {
   /// In the order of v1::Hop::Kind.
   enum class kind : std::uint8_t {
     request,    ///< what: operation; peer: client; detail: method and path; first: status
-    cache,      ///< what: type; detail: "held" or "asked"
+    cache,      ///< what: type; detail: "held", "asked", "leased", "confirmed" or "unconfirmed"
     router,     ///< what: command or query; instance and first: partition and tick of a change
     attempt,    ///< of the router; peer and instance: the replica; detail: of the error
     served,     ///< for a peer; detail and instance: the role

@@ -12,6 +12,7 @@ present_worker& of_this_thread() {
 void others_may_go_on() {
   const auto& [queues, number] = of_this_thread();
   if (queues != nullptr) queues->share(number);
+  turns_here::on_long_turn();
 }
 
 std::size_t job_queues::queue::push(job one) {

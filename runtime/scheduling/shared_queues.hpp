@@ -4,6 +4,7 @@
 
 #include "runtime/scheduling/turn_meter.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
+#include "runtime/scheduling/turns_here.hpp"
 #include "runtime/thread_name.hpp"
 
 #include <caf/actor_system_config.hpp>
@@ -30,7 +31,12 @@ public:
   /// From its own queue in a row, before a worker looks at what came from elsewhere.
   static constexpr std::size_t own_streak_max = 16;
 
-  explicit job_queues(std::size_t workers) : own_(workers) {}
+  explicit job_queues(std::size_t workers) : own_(workers + 1) {}
+
+  /// All threads that take turns without being workers share the queue with this number.
+  std::size_t guests() const { return own_.size() - 1; }
+  /// Returns null if that queue is empty.
+  job take_for_guest() { return own_.back().jobs.take(); }
 
   /// From a thread that is no worker, or from one that does not want it next.
   void push(job one);
@@ -98,7 +104,7 @@ public:
 
   template <class Coordinator>
   void central_enqueue(Coordinator* self, caf::resumable* job) {
-    d(self).queues.push(job);
+    if (!turns_here::take(self->system(), d(self).queues, job)) d(self).queues.push(job);
   }
   template <class Worker>
   void external_enqueue(Worker* self, caf::resumable* job) {

@@ -1,40 +1,67 @@
 #include "runtime/scheduling/turns_here.hpp"
 
-#include "runtime/scheduling/turn_meter.hpp"
-#include "runtime/scheduling/turn_watch.hpp"
+#include "runtime/scheduling/shared_queues.hpp"
 
-#include <caf/abstract_actor.hpp>
-#include <caf/scheduler/abstract_coordinator.hpp>
+#include <caf/scoped_execution_unit.hpp>
+
+#include <utility>
 
 namespace dunlin::scheduling {
 
-void turns_here::exec_later(caf::resumable* one) {
-  const auto* actor = dynamic_cast<caf::abstract_actor*>(one);
-  if (actor != nullptr && welcome_.contains(actor->id()))
-    waiting_.push_back(one);
-  else
-    system().scheduler().enqueue(one);
+namespace {
+
+/// An actor with a longer mailbox goes on at a worker.
+constexpr std::size_t messages_per_turn = 32;
+
+thread_local turns_here* present_turns = nullptr;
+
+}  // namespace
+
+turns_here::turns_here(std::function<void()> on_long_turn)
+    : on_long_turn_{std::move(on_long_turn)} {
+  if (present_turns == nullptr && of_this_thread().queues == nullptr) present_turns = this;
 }
 
-void turns_here::run() {
-  while (next_ < waiting_.size() && next_ < turns_max) {
-    auto* one = waiting_[next_++];
-    show_turn(one);
-    const metered_turn turn(one);
-    // As the scheduler's workers do: who is runnable holds a reference to itself.
-    if (one->resume(this, 1) == caf::resumable::resume_later)
-      system().scheduler().enqueue(one);
+turns_here::~turns_here() {
+  if (present_turns == this) present_turns = nullptr;
+  leave();
+}
+
+bool turns_here::take(caf::actor_system& system, job_queues& queues, caf::resumable* job) {
+  auto* here = present_turns;
+  if (here == nullptr || (here->queues_ != nullptr && here->queues_ != &queues)) return false;
+  here->system_ = &system;
+  here->queues_ = &queues;
+  queues.push_own(queues.guests(), job);
+  return true;
+}
+
+void turns_here::on_long_turn() {
+  const auto* here = present_turns;
+  if (here == nullptr || here->queues_ == nullptr) return;
+  here->queues_->share(here->queues_->guests());
+  if (here->on_long_turn_) here->on_long_turn_();
+}
+
+void turns_here::run(std::chrono::microseconds budget) {
+  if (queues_ == nullptr) return;
+  caf::scoped_execution_unit context{system_};
+  const auto end = std::chrono::steady_clock::now() + budget;
+  while (auto* job = queues_->take_for_guest()) {
+    const auto messages = show_turn(job) ? 1 : messages_per_turn;
+    const metered_turn turn(job);
+    // A runnable actor holds a reference to itself.
+    if (job->resume(&context, messages) == caf::resumable::resume_later)
+      queues_->push(job);
     else
-      caf::intrusive_ptr_release(one);
+      caf::intrusive_ptr_release(job);
+    if (std::chrono::steady_clock::now() >= end) break;
   }
   leave();
 }
 
-turns_here::~turns_here() { leave(); }
-
 void turns_here::leave() {
-  while (next_ < waiting_.size())
-    system().scheduler().enqueue(waiting_[next_++]);
+  if (auto* queues = std::exchange(queues_, nullptr)) queues->share(queues->guests());
 }
 
 }  // namespace dunlin::scheduling

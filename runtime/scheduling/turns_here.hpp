@@ -1,45 +1,46 @@
-/// TURNS HERE: turns of a few actors on a thread that is none of the scheduler's, at once. For
-/// messages that come from a socket and whose handling takes less than waking a worker (decision
-/// 0014).
+/// TURNS HERE: a thread that brings a message runs the actors that it has made runnable, and their
+/// successors. Most turns take less time than waking a worker (docs/decisions/0014).
 #pragma once
 
-#include <caf/actor_system.hpp>
-#include <caf/execution_unit.hpp>
-#include <caf/resumable.hpp>
+#include <caf/fwd.hpp>
 
-#include <boost/container/small_vector.hpp>
-
-#include <cstddef>
-#include <set>
+#include <chrono>
+#include <functional>
 
 namespace dunlin::scheduling {
 
-/// Pass it as the context of enqueue(), then run(): the receiver takes its turn on this thread
-/// unless it has one elsewhere, and so do those of `welcome` that it sends to. All others go to the
-/// scheduler.
-class turns_here final : public caf::execution_unit {
+class job_queues;
+
+/// While it exists, its thread wakes no worker for the first few actors that become runnable. They
+/// wait for run(), in a queue from which any worker that is awake may take them. It has no effect
+/// in a simulation.
+class turns_here {
 public:
-  /// More, and the scheduler takes over: two that keep each other busy must not keep the thread.
-  static constexpr std::size_t turns_max = 16;
+  static constexpr std::chrono::microseconds usual_budget{1000};
 
-  /// `welcome`: actors whose turns are always short, and which have no thread of their own.
-  turns_here(caf::actor_system& system, const std::set<caf::actor_id>& welcome)
-      : caf::execution_unit{&system}, welcome_{welcome} {}
-
+  /// `on_long_turn` is called when a turn says that it will take long. It may be null.
+  explicit turns_here(std::function<void()> on_long_turn = {});
   turns_here(const turns_here&) = delete;
   turns_here& operator=(const turns_here&) = delete;
-  /// What has not had its turn is the scheduler's.
-  ~turns_here() override;
+  ~turns_here();
 
-  void exec_later(caf::resumable* one) override;
-  void run();
-
-private:
+  /// Returns the queues in which actors wait for this thread, or null.
+  job_queues* waiting() const { return queues_; }
+  /// The caller must hold no lock. No turn begins after the budget, and the workers take the rest.
+  void run(std::chrono::microseconds budget = usual_budget);
+  /// The workers take all that waits.
   void leave();
 
-  const std::set<caf::actor_id>& welcome_;
-  boost::container::small_vector<caf::resumable*, 8> waiting_;  // those before next_ had a turn
-  std::size_t next_ = 0;
+  // ---- for the scheduler ----
+
+  /// Returns false if the calling thread takes no turns of this system now.
+  static bool take(caf::actor_system& system, job_queues& queues, caf::resumable* job);
+  static void on_long_turn();
+
+private:
+  std::function<void()> on_long_turn_;
+  caf::actor_system* system_ = nullptr;
+  job_queues* queues_ = nullptr;
 };
 
 }  // namespace dunlin::scheduling

@@ -3,6 +3,7 @@
 #include "runtime/disk/path.hpp"
 
 #include <algorithm>
+#include <bit>
 
 namespace dunlin::simulation {
 
@@ -15,12 +16,8 @@ static constexpr std::uint64_t at_hand_cycle = 7;
 /// Closed for good once its disk has crashed. Must not outlive the disk.
 class sim_file final : public file {
 public:
-  sim_file(sim_disk& owner, std::string path, sim_disk::inode_ptr of, bool writable)
-      : disk_(owner),
-        path_(std::move(path)),
-        of_(std::move(of)),
-        life_(owner.life_),
-        writable_(writable) {}
+  sim_file(sim_disk& owner, std::string path, sim_disk::inode_ptr of, disk::mode how)
+      : disk_(owner), path_(std::move(path)), of_(std::move(of)), life_(owner.life_), mode_(how) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
     std::string bytes(std::min<std::uint64_t>(size, of_->now.size()), '\0');
@@ -50,19 +47,23 @@ public:
   }
 
   result<void> pwrite(std::uint64_t offset, std::string_view data) override {
-    if (auto error = enter(disk_call::pwrite)) return *error;
+    constexpr auto block = disk::direct_block_bytes;
+    const auto is_direct = mode_ == disk::mode::direct;
+    if (is_direct &&
+        (offset | data.size() | std::bit_cast<std::uintptr_t>(data.data())) % block != 0)
+      return ec::invalid_argument;
+    if (auto error = enter(disk_call::pwrite)) {
+      if (is_direct && *error == ec::io_error && !data.empty())
+        record_write(offset, data.substr(0, disk_.random_() % (data.size() / block) * block));
+      return *error;
+    }
     if (disk_.used_bytes() + disk_.of_others_ + of_->now.growth(offset, data.size()) >
         disk_.capacity_)
       return refuse();
     ++disk_.counts_.writes;
+    disk_.counts_.direct_writes += is_direct ? 1 : 0;
     disk_.counts_.written_bytes += data.size();
-    of_->now.write(offset, data);
-    auto& one =
-        of_->changes.emplace_back(sim_disk::change{disk_call::pwrite, offset, data.size(), {}, {}});
-    if (data.size() < long_write_bytes)
-      one.data = data;
-    else
-      one.kept.share(of_->now, offset, data.size());
+    record_write(offset, data);
     return disk_.leave();
   }
 
@@ -98,8 +99,19 @@ private:
     if (auto error = disk_.enter(what, path_)) return error;
     const auto changes =
         what == disk_call::pwrite || what == disk_call::truncate || what == disk_call::punch;
-    if (changes && !writable_) return ec::invalid_argument;
+    if (changes && mode_ == disk::mode::read) return ec::invalid_argument;
     return std::nullopt;
+  }
+
+  void record_write(std::uint64_t offset, std::string_view data) {
+    if (data.empty()) return;
+    of_->now.write(offset, data);
+    auto& one =
+        of_->changes.emplace_back(sim_disk::change{disk_call::pwrite, offset, data.size(), {}, {}});
+    if (data.size() < long_write_bytes)
+      one.data = data;
+    else
+      one.kept.share(of_->now, offset, data.size());
   }
 
   result<void> refuse() {
@@ -117,7 +129,7 @@ private:
   std::string path_;
   sim_disk::inode_ptr of_;
   std::uint64_t life_;
-  bool writable_;
+  disk::mode mode_;
   std::uint64_t asked_at_hand_ = 0;
 };
 
@@ -306,7 +318,7 @@ result<std::unique_ptr<file>> sim_disk::open(const std::string& path, mode how) 
     folder_changes_.push_back({{}, path, found->second});
   }
   if (auto left = leave(); !left) return left.error();
-  return std::unique_ptr<file>(new sim_file(*this, path, found->second, how != mode::read));
+  return std::unique_ptr<file>(new sim_file(*this, path, found->second, how));
 }
 
 result<bool> sim_disk::exists(const std::string& path) {

@@ -3,7 +3,8 @@
 ///
 /// A crash decides for every write since the file's last sync whether it was kept, lost, or torn
 /// (each 512-byte sector for itself), and for every creation, removal and rename since the folder's
-/// last sync whether it happened.
+/// last sync whether it happened. A direct write must be aligned and needs a sync too, because the
+/// disk has a cache of its own. If it fails, its first blocks may have been written.
 #pragma once
 
 #include "runtime/disk/disk.hpp"
@@ -41,6 +42,7 @@ class sim_disk final : public disk {
 public:
   struct counts {
     std::uint64_t calls = 0, reads = 0, writes = 0, syncs = 0, written_bytes = 0, crashes = 0;
+    std::uint64_t direct_writes = 0;  ///< among the writes
   };
 
   explicit sim_disk(std::uint64_t seed, std::uint64_t capacity_bytes = 1ull << 40);

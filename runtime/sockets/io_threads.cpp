@@ -15,8 +15,12 @@
 
 namespace dunlin::sockets {
 
-io_threads::io_threads(int threads, const char* name)
+io_threads::io_threads(int threads, const char* name, starter start)
     : count_(threads), context_(threads), work_(asio::make_work_guard(context_)) {
+  if (start != nullptr) {
+    threads_ = start(threads, name, [this] { return context_.run_one() > 0; });
+    return;
+  }
   for (int i = 0; i < threads; ++i)
     threads_.emplace_back([this, own = name + (' ' + std::to_string(i + 1))] {
       name_this_thread(own);

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -25,7 +26,12 @@ using asio::ip::tcp;
 
 class io_threads {
 public:
-  explicit io_threads(int threads, const char* name = "sockets");
+  /// Starts threads of which at most `count` at a time call `handle_one`, until that returns false.
+  using starter = std::vector<std::thread> (*)(int count, const std::string& name,
+                                               std::function<bool()> handle_one);
+
+  /// Without a starter, the threads run nothing but handlers.
+  explicit io_threads(int threads, const char* name = "sockets", starter start = nullptr);
   ~io_threads();
 
   asio::io_context& context() { return context_; }

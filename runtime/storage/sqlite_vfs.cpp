@@ -30,6 +30,8 @@ struct vfs_file {
 
 // A sync of much at once holds up every other sync of the disk, those of the node's log above all.
 static constexpr std::uint64_t unsynced_bytes_max = 1u << 20;
+// Others may write so much while a checkpoint runs.
+static constexpr std::uint64_t checkpoint_room_bytes = 256U << 20U;
 
 /// The functions that SQLite calls.
 struct vfs_calls {
@@ -66,7 +68,10 @@ struct vfs_calls {
   static int read_page(vfs_file& in, std::span<char> page, std::uint64_t offset) {
     const auto head = is_log(in) ? sqlite_frame_head_bytes : 0;
     const auto whole = is_log(in) ? scratch(head + page.size()) : page;
-    const auto got = in.bytes->pread(offset - head, whole.data(), whole.size());
+    auto& checkpoint = in.owner->checkpoint_;
+    const auto got = checkpoint && is_log(in)
+                         ? checkpoint->read_log(*in.bytes, offset - head, whole)
+                         : in.bytes->pread(offset - head, whole.data(), whole.size());
     if (!got) return in.owner->fail(got.error(), SQLITE_IOERR_READ);
     std::ranges::fill(whole.subspan(*got), '\0');
     auto number = static_cast<std::uint32_t>(offset / page.size() + 1);
@@ -110,10 +115,14 @@ struct vfs_calls {
     const auto page = scratch(bytes.size());
     std::memcpy(page.data(), bytes.data(), bytes.size());
     stamp_page(page, number);
+    if (auto& checkpoint = to.owner->checkpoint_; checkpoint && !is_log(to))
+      return checkpoint->write(offset, {page.data(), page.size()});
     return to.bytes->pwrite(offset, {page.data(), page.size()});
   }
 
   static int read(sqlite3_file* handle, void* target, int size, sqlite3_int64 offset) {
+    if (shared(handle).has_lost_pages)
+      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_READ);
     auto* bytes = static_cast<char*>(target);
     const auto wanted = static_cast<std::size_t>(size);
     if (is_page(of(handle), wanted))
@@ -130,6 +139,8 @@ struct vfs_calls {
   }
 
   static int write(sqlite3_file* handle, const void* data, int size, sqlite3_int64 offset) {
+    if (shared(handle).has_lost_pages)
+      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_WRITE);
     const std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
     const auto written = write_stamped(of(handle), bytes, static_cast<std::uint64_t>(offset));
     if (!written) return of(handle).owner->fail(written.error(), SQLITE_IOERR_WRITE);
@@ -144,12 +155,16 @@ struct vfs_calls {
   static result<void> sync_bytes(vfs_file& of) {
     auto& failed = of.owner->shared_->sync_failed;
     if (failed) return ec::io_error;
+    if (auto& checkpoint = of.owner->checkpoint_)
+      if (auto flushed = checkpoint->flush(); !flushed) return flushed;
     auto synced = of.bytes->sync();
     if (!synced) failed = true;
     return synced;
   }
 
   static int truncate(sqlite3_file* handle, sqlite3_int64 size) {
+    if (shared(handle).has_lost_pages)
+      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_TRUNCATE);
     const auto cut = of(handle).bytes->truncate(static_cast<std::uint64_t>(size));
     if (!cut) return of(handle).owner->fail(cut.error(), SQLITE_IOERR_TRUNCATE);
     return SQLITE_OK;
@@ -215,7 +230,25 @@ struct vfs_calls {
     return SQLITE_OK;
   }
 
-  static int file_control(sqlite3_file*, int, void*) { return SQLITE_NOTFOUND; }
+  /// A full disk must fail a write that SQLite sees, so a tight one gets single pages.
+  static bool has_room_for_log(sqlite_vfs& owner) {
+    const auto space = owner.disk_.space();
+    const auto log_bytes = std::uint64_t{owner.shared_->committed().frames} * owner.page_bytes_;
+    return space && space->free_bytes > log_bytes + checkpoint_room_bytes;
+  }
+
+  // Other connections read the moved pages from the database as soon as the checkpoint is done.
+  static int file_control(sqlite3_file* handle, int what, void*) {
+    auto& owner = *of(handle).owner;
+    if (what == SQLITE_FCNTL_CKPT_START && of(handle).has_stamps && has_room_for_log(owner))
+      owner.checkpoint_.emplace(*of(handle).bytes);
+    if (what == SQLITE_FCNTL_CKPT_DONE && owner.checkpoint_) {
+      if (!owner.checkpoint_->flush())
+        owner.shared_->has_lost_pages = owner.shared_->sync_failed = true;
+      owner.checkpoint_.reset();
+    }
+    return SQLITE_NOTFOUND;
+  }
   static int sector_size(sqlite3_file*) { return 512; }
   // A sector that is torn keeps its old or its new bytes: what lies beside a write is not touched.
   static int device_characteristics(sqlite3_file*) { return SQLITE_IOCAP_POWERSAFE_OVERWRITE; }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/disk/disk.hpp"
+#include "runtime/storage/sqlite_checkpoint_io.hpp"
 #include "runtime/storage/sqlite_shared.hpp"
 
 #include <sqlite3.h>
@@ -40,6 +41,7 @@ private:
   std::shared_ptr<sqlite_shared> shared_;
   sqlite_log_file* log_ = nullptr;  // owned by SQLite's handle
   std::size_t page_bytes_ = 0;      // 0 until SQLite has read or written a page
+  std::optional<sqlite_checkpoint_io> checkpoint_;
   std::string name_;
   sqlite3_vfs vfs_{};
   std::optional<ec> last_error_;

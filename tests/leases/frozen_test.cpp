@@ -91,6 +91,77 @@ TEST(FrozenNode, TrustsItsLeaseWithTheOption) {
   EXPECT_EQ(read_after_freeze("read_lease = true", false), "old");
 }
 
+std::chrono::nanoseconds time_of_write_after_holder_died(const std::string& metadata) {
+  virtual_cluster cluster{1, nodes_with_all_roles(3, metadata)};
+  start_with_bucket(cluster);
+  const auto leader = cluster.leader_of(1);
+  const node_id holder = leader == "n1" ? "n2" : "n1";
+  write_and_poll(cluster, holder);
+  cluster.freeze(holder);
+  const auto began = cluster.time().now();
+  EXPECT_EQ(cluster.call(leader, "PUT", "/work/owner", "", "new").status, 200);
+  return cluster.time().now() - began;
+}
+
+TEST(FrozenNode, DelaysAWriteOnlyWithTheOption) {
+  EXPECT_LT(time_of_write_after_holder_died(""), 30ms);
+  EXPECT_GT(time_of_write_after_holder_died("read_lease = true"), 100ms);
+}
+
+TEST(FrozenNode, DelaysTheLeadersOwnReadsOnlyUntilAnotherVoterIsAsked) {
+  for (const auto* frozen : {"n1", "n2", "n3"}) {
+    virtual_cluster cluster{1, nodes_with_all_roles(3)};
+    start_with_bucket(cluster);
+    const auto leader = cluster.leader_of(1);
+    if (leader == frozen) continue;
+    write_and_poll(cluster, leader);
+    cluster.freeze(frozen);
+    const auto began = cluster.time().now();
+    for (int done = 0; done < 5; ++done)
+      EXPECT_EQ(cluster.call(leader, "GET", "/work/owner").body, "old");
+    EXPECT_LT(cluster.time().now() - began, 90ms);
+    EXPECT_EQ(cluster.counted(leader, "dunlin_cache_confirmations_failed_total"), 0);
+  }
+}
+
+TEST(ConfirmedReads, ThatWaitTogetherShareOneRequestAndAskNoReplica) {
+  virtual_cluster cluster{1, nodes_with_all_roles(3)};
+  start_with_bucket(cluster);
+  for (const auto* node : {"n1", "n2", "n3"}) {
+    write_and_poll(cluster, node);
+    const auto requests = [&] { return cluster.counted(node, "dunlin_cache_confirmations_total"); };
+    const auto before = requests();
+    const auto lent = reached_places()["lease.lent"];
+    int served = 0;
+    for (int sent = 0; sent < 50; ++sent)
+      cluster.send(node, "GET", "/work/owner", "", "",
+                   [&](const auto& said) { served += said.body == "old" ? 1 : 0; });
+    cluster.time().run_for(50ms);
+    EXPECT_EQ(served, 50);
+    EXPECT_THAT(requests() - before, testing::AllOf(testing::Ge(1), testing::Le(4)));
+    EXPECT_EQ(reached_places()["lease.lent"], lent);
+  }
+}
+
+TEST(Announcements, AThousandPutsInASecondCauseFewCallsToQueues) {
+  virtual_cluster cluster{1, nodes_with_all_roles(3)};
+  start_with_bucket(cluster);
+  cluster.time().run_for(1s);
+  const auto leader = cluster.leader_of(1);
+  const auto counted = [&](const char* name) {
+    return cluster.counted(leader, name, {{"partition", "1"}});
+  };
+  const auto calls = counted("dunlin_announcer_messages_total");
+  const auto rows = counted("dunlin_announcer_announced_total");
+  for (int sent = 0; sent < 1000; ++sent) {
+    cluster.send("n1", "PUT", fmt::format("/work/{}", sent), "", "new", [](const auto&) {});
+    cluster.time().run_for(1ms);
+  }
+  cluster.time().run_for(100ms);
+  EXPECT_EQ(counted("dunlin_announcer_announced_total") - rows, 1000);
+  EXPECT_LE(counted("dunlin_announcer_messages_total") - calls, 55);
+}
+
 TEST(LoneNode, ReadsUnderLeasesByDefault) {
   virtual_cluster cluster{1, nodes_with_all_roles(1)};
   start_with_bucket(cluster);

@@ -88,5 +88,34 @@ TEST(LeasedReads, ARegionThatHearsOfATakeoverKeepsNoLease) {
   expect_linearizable(lease_scene::standby_takeover, {});
 }
 
+TEST(ConfirmedReads, ANodeThatWasFrozenWithItsClocksServesNothingOld) {
+  for (const auto kind : {quiet_kind::object, quiet_kind::contents, quiet_kind::path})
+    for (const auto scene : {lease_scene::holder_frozen, lease_scene::leader_frozen_with_holder})
+      expect_linearizable(scene, {.kind = kind}, {"lease.confirmed", "lease.not_confirmed"});
+}
+
+TEST(ConfirmedReads, ACutOffHolderServesNothingOld) {
+  for (const auto kind : {quiet_kind::object, quiet_kind::attributes, quiet_kind::contents,
+                          quiet_kind::name, quiet_kind::download, quiet_kind::path})
+    expect_linearizable(lease_scene::holder_cut_off, {.kind = kind, .by_clock = false},
+                        {"lease.confirmed", "lease.not_confirmed"});
+}
+
+TEST(ConfirmedReads, StayLinearizableWhileLeadersVotersAndKeysMove) {
+  for (const auto scene :
+       {lease_scene::leader_cut_off_with_holder, lease_scene::leader_restarts,
+        lease_scene::leader_steps_down, lease_scene::hand_over, lease_scene::change_of_voters,
+        lease_scene::split, lease_scene::merge, lease_scene::standby_switch})
+    expect_linearizable(scene, {.by_clock = false}, {"lease.confirmed"});
+}
+
+TEST(ConfirmedReads, AConfirmationServesOnlyTheReadsThatCameBeforeItsRequest) {
+  expect_linearizable(lease_scene::late_confirmation, {}, {"lease.recalled_by_confirmation"});
+}
+
+TEST(ConfirmedReads, AGrantThatArrivesAfterAConfirmationHasRecalledItIsNotUsed) {
+  expect_linearizable(lease_scene::confirmation_overtakes_grant, {}, {"lease.grant_overtaken"});
+}
+
 }  // namespace
 }  // namespace dunlin::testkit

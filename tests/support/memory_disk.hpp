@@ -17,6 +17,7 @@ struct memory_content {
   std::string now;
   std::string durable;
   int syncs = 0;
+  int writes = 0;
   int reads = 0;                                  ///< that may wait
   std::map<std::uint64_t, std::uint64_t> absent;  ///< from memory: begin and end
 };
@@ -26,6 +27,7 @@ public:
   disk_space room{1ull << 40, 1ull << 39};
   bool syncs_fail = false;
   bool punches_fail = false;
+  bool refuses_direct = false;
 
   memory_content& content(const std::string& path) { return *files_.at(path); }
   const std::map<std::string, std::shared_ptr<memory_content>>& files() const { return files_; }
@@ -72,8 +74,8 @@ private:
 
 class memory_file : public file {
 public:
-  memory_file(memory_disk& owner, std::shared_ptr<memory_content> content)
-      : disk_(owner), content_(std::move(content)) {}
+  memory_file(memory_disk& owner, std::shared_ptr<memory_content> content, bool is_direct)
+      : disk_(owner), content_(std::move(content)), is_direct_(is_direct) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
     ++content_->reads;
@@ -100,6 +102,8 @@ public:
     auto& now = content_->now;
     now.resize(std::max<std::size_t>(now.size(), offset + data.size()));
     std::copy(data.begin(), data.end(), now.begin() + static_cast<std::ptrdiff_t>(offset));
+    ++content_->writes;
+    if (is_direct_) drop_from_memory(offset, data.size());
     return {};
   }
   result<void> sync() override {
@@ -133,15 +137,18 @@ private:
 
   memory_disk& disk_;
   std::shared_ptr<memory_content> content_;
+  bool is_direct_;
 };
 
 inline result<std::unique_ptr<file>> memory_disk::open(const std::string& path, mode how) {
+  if (how == mode::direct && refuses_direct) return ec::invalid_argument;
   auto at = files_.find(path);
   if (at == files_.end()) {
     if (how != mode::create) return ec::not_found;
     at = files_.emplace(path, std::make_shared<memory_content>()).first;
   }
-  return std::unique_ptr<file>(std::make_unique<memory_file>(*this, at->second));
+  return std::unique_ptr<file>(
+      std::make_unique<memory_file>(*this, at->second, how == mode::direct));
 }
 
 class set_clock : public wall_clock {

@@ -8,11 +8,13 @@ Uploads come at a fixed rate, so that both see the same background. Dunlin's go 
 those beside etcd go to three Dunlin nodes of their own, since etcd stores no objects: CPU, disk and loopback have the same
 work to do, and only Dunlin's puts share processes, log and links with it.
 CPU is that of the three servers, user and system, per operation: it moves less than times do on a busy machine."""
+import contextlib
 import functools
 import http.client
 import json
 import os
 import shutil
+import signal
 import statistics
 import struct
 import subprocess
@@ -22,6 +24,7 @@ import time
 
 from .common import BUILD, DUNLIN, Cluster, chosen, conditions, fdatasync_rate, figure, install, processor_seconds, show, stop
 from .rounds import ROUNDS, ratio_of_rounds, settle
+from .wrk import put_each
 
 DRIVER = os.path.join(BUILD, "apps/bench/dunlin-kv")
 CONCURRENCY = [1, 16, 128]
@@ -254,9 +257,51 @@ def beside_uploads(seconds, limit):
                      conditions=f"{sum(one.failed for one in each)} failed, wanted {UPLOADS_PER_SECOND:g}/s")
 
 
+def time_until_write(leader, write):
+    """Returns the milliseconds from the end of the leader's process until a write succeeds. Each attempt has a short timeout."""
+    write()
+    time.sleep(1)
+    began = time.monotonic()
+    os.kill(leader, signal.SIGKILL)
+    while not write():
+        if time.monotonic() > began + 30:
+            raise SystemExit("no write has succeeded within 30 s")
+    return 1000 * (time.monotonic() - began)
+
+
+def succeeds(port, method, path, body, headers):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=0.05)) as connection, contextlib.suppress(OSError):
+        connection.request(method, path, body, headers)
+        return connection.getresponse().status == 200
+    return False
+
+
+def failover_of_dunlin():
+    from .signing import signed_headers
+    with Cluster(22000, extra="[metadata]\npartitions = 1\n") as cluster:
+        status = cluster.status()
+        leader = [node["name"] for node in status["nodes"]].index(status["partitions"][1]["leader"])
+        port = cluster.s3_ports[leader - 1]
+        put_each(f"http://127.0.0.1:{port}", cluster.env, ["/bench"], 0)
+        headers = signed_headers(cluster.env, "PUT", f"http://127.0.0.1:{port}/bench/key", b"value")
+        return time_until_write(status["nodes"][leader]["pid"], lambda: succeeds(port, "PUT", "/bench/key", b"value", headers))
+
+
+def failover_of_etcd():
+    with Etcd(22400) as etcd:
+        leader = int(etcd.leader.rpartition(":")[2]) - etcd.base_port
+        port = etcd.base_port + (leader + 1) % 3
+        return time_until_write(etcd.processes[leader].pid, lambda: succeeds(port, "POST", "/v3/kv/put", '{"key": "aw==", "value": "dg=="}', {}))
+
+
+def failover():
+    ours, theirs = zip(*((failover_of_dunlin(), failover_of_etcd()) for _ in range(ROUNDS)))
+    return [ratio_of_rounds("from kill -9 of the leader to the next write: ratio to etcd", ours, theirs, "ms", at_most=0.5)]
+
+
 def run(seconds, only=None):
     parts = {"rates": lambda: rates(seconds, limit, False), "plain": lambda: rates(seconds, limit, True),
-             "uploads": lambda: beside_uploads(seconds, limit)}
+             "uploads": lambda: beside_uploads(seconds, limit), "failover": failover}
     names = chosen(only, parts)
     install("etcd-server", "etcd-client", "nghttp2-client")
     with tempfile.TemporaryDirectory(prefix="dunlin-bench-") as folder:

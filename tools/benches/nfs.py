@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Callable, Iterator, NamedTuple
 
 from . import trees
-from .common import DUNLIN, Cluster, chosen, conditions, figure, guarded, processor_seconds, show, take_peak_mib
+from .common import Cluster, chosen, conditions, figure, guarded, processor_seconds, show, take_peak_mib
 from .nfs_servers import Server, Turn, client, command, ganesha
 from .rounds import ROUNDS, await_quiet, ratio_of_rounds, settle
 
@@ -32,14 +32,18 @@ WRITES = [Load("create", 4096, 1, 2), Load("create", 4096, 16, 5), Load("write",
           Load("write", 1 << 20, 4, 0.9)]
 
 
+def ports_of(cluster: Cluster) -> list[int]:
+    return [port + 9 for port in cluster.s3_ports]
+
+
 @contextlib.contextmanager
-def dunlin(*options: str) -> Iterator[Cluster]:
-    cluster = Cluster(BASE_PORT, roles='["database", "storage", "access", "queue"]')
+def dunlin(*options: str, base_port: int = BASE_PORT, binary: str | None = None) -> Iterator[Cluster]:
+    cluster = Cluster(base_port, roles='["database", "storage", "access", "queue"]', binary=binary)
     file = Path(cluster.file)
-    for node, port in enumerate(PORTS, 1):
+    for node, port in enumerate(ports_of(cluster), 1):
         file.write_text(file.read_text().replace(f'name = "n{node}"', f'name = "n{node}"\nnfs = "127.0.0.1:{port}"'))
     with cluster:
-        subprocess.run([DUNLIN, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1", "--high-ports", *options],
+        subprocess.run([cluster.binary, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1", "--high-ports", *options],
                        check=True, stdout=subprocess.DEVNULL)
         yield cluster
 
@@ -50,7 +54,7 @@ def in_cluster(measure: Callable[..., list[dict]], *arguments: object) -> list[d
 
 
 def server_of(cluster: Cluster) -> Server:
-    return Server(PORTS, [node["pid"] for node in cluster.status()["nodes"]])
+    return Server(ports_of(cluster), [node["pid"] for node in cluster.status()["nodes"]])
 
 
 def rate(port: int, *load: object) -> float:

@@ -57,8 +57,11 @@ struct announcing_options {
   std::set<std::string, std::less<>> types;
   /// Returns whether a cache feed wants a type that is not among them. It may be null.
   std::function<bool(std::string_view)> is_fed;
-  /// Types whose changes carry the item as it is now, where it is small enough.
-  std::set<std::string, std::less<>> carried;
+  /// Returns whether changes of a type carry the item as it is now, where it is small enough. It
+  /// may be null.
+  std::function<bool(std::string_view)> is_carried;
+  /// The first change after a pause leaves at once. Later ones are gathered for so long.
+  std::chrono::milliseconds window{};
   std::shared_ptr<metrics> counts;  ///< of the node; null: nothing is counted
   std::shared_ptr<hop_log> hops;    ///< null: none are kept
 };

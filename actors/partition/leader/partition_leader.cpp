@@ -39,23 +39,21 @@ static void fail(state_t& state, const leader_desk::ending& ended, ec unsent,
 // whole batch within bytes_max for every command alone.
 static constexpr std::size_t frame_bytes = 64;
 
-static result<void> add(self_pointer self, state_t::request request) {
+static result<void> add(self_pointer self, caf::typed_response_promise<v1::CommandReply> promise,
+                        v1::Command command) {
   auto& state = self->state;
+  v1::CommandBatch alone;
+  *alone.add_commands() = std::move(command);
+  auto bytes = alone.SerializeAsString();
+  // Protobuf writes text that is not UTF-8 but does not read it: such a command would make the
+  // whole entry unreadable everywhere.
+  if (!alone.ParseFromString(bytes)) return ec::invalid_argument;
   const auto id = ++state.last_request;
-  const auto bytes = request.command.ByteSizeLong() + frame_bytes;
-  if (const auto taken = state.desk.add(id, bytes, now(self)); !taken) return taken;
-  state.requests.emplace(id, std::move(request));
+  if (auto taken = state.desk.add(id, bytes.size() + frame_bytes, now(self)); !taken) return taken;
+  state.requests.emplace(id, state_t::request{std::move(promise), std::move(bytes)});
   // Mailboxes are first in, first out: what is already here joins the round.
   if (!std::exchange(state.flush_sent, true)) self->send(self, caf::flush_atom_v);
   return {};
-}
-
-/// Protobuf writes text that is not UTF-8 but does not read it: such a command would make the whole
-/// entry unreadable everywhere.
-static bool reads_back(const google::protobuf::MessageLite& what) {
-  const auto bytes = what.SerializeAsString();
-  const std::unique_ptr<google::protobuf::MessageLite> copy{what.New()};
-  return copy->ParseFromString(bytes);
 }
 
 /// What every batch says besides its commands.
@@ -72,25 +70,17 @@ static void send_round(self_pointer self, leader_desk::round_id id, buffer batch
   self->send(state.options.replica, propose_round{state.options.term, id, std::move(batch)});
 }
 
+/// Protobuf reads a concatenation of messages as one that has the commands of all.
 static void propose(self_pointer self, const leader_desk::round& round) {
-  auto& state = self->state;
-  auto batch = new_batch(self);
+  auto& requests = self->state.requests;
+  auto bytes = new_batch(self).SerializeAsString();
+  auto size = bytes.size();
   for (const auto id : round.members)
-    *batch.add_commands() = state.requests.at(id).command;
-  auto bytes = std::make_shared<std::string>();
-  if (batch.SerializeToString(bytes.get()) && v1::CommandBatch{}.ParseFromString(*bytes))
-    return send_round(self, round.id, std::move(bytes));
-  for (const auto id : state.desk.finish(round.id)) {
-    auto one = take(state, id);
-    auto promise = one.promise;
-    auto reason = ec::invalid_argument;
-    if (reads_back(one.command)) {
-      const auto again = add(self, std::move(one));
-      if (again) continue;
-      reason = again.error();
-    }
-    if (promise.pending()) promise.deliver(make_error(reason));
-  }
+    size += requests.at(id).batch.size();
+  bytes.reserve(size);
+  for (const auto id : round.members)
+    bytes += std::exchange(requests.at(id).batch, {});
+  send_round(self, round.id, std::make_shared<const std::string>(std::move(bytes)));
 }
 
 static void flush(self_pointer self) {
@@ -157,7 +147,7 @@ static void look(self_pointer self) {
   v1::Command expire;
   expire.mutable_expire_clients()->set_unheard_for_ms(options.client_lifetime.count());
   // Too much else waits: at the next look after the next interval.
-  (void)add(self, {{}, std::move(expire)});
+  (void)add(self, {}, std::move(expire));
 }
 
 /// The term is over: who waits is told now, since a broken promise tells nobody.
@@ -166,8 +156,8 @@ static void close(self_pointer self, ec unsent, const std::string& leader) {
   duties::end(self);
 }
 
-static v1::Command with_cause(const v1::PartitionCommand& wish) {
-  auto command = wish.command();
+static v1::Command with_cause(v1::PartitionCommand& wish) {
+  auto command = std::move(*wish.mutable_command());
   command.clear_cause();
   if (wish.has_cause()) {
     *command.mutable_cause() = wish.cause();
@@ -198,12 +188,12 @@ partition_leader_actor::behavior_type partition_leader(self_pointer self, leader
     self->quit(end.reason);
   });
   return {
-      [self](const v1::PartitionCommand& wish) -> caf::result<v1::CommandReply> {
+      [self](v1::PartitionCommand& wish) -> caf::result<v1::CommandReply> {
         if (duties::may_take_soon(self, wish.command())) return make_error(ec::unavailable);
         if (const auto why = duties::objection(self, wish.command()); !why.empty())
           return make_error(ec::unsupported, why);
         auto promise = self->make_response_promise<v1::CommandReply>();
-        if (const auto taken = add(self, {promise, with_cause(wish)}); !taken)
+        if (const auto taken = add(self, promise, with_cause(wish)); !taken)
           promise.deliver(make_error(taken.error()));
         return promise;
       },

@@ -85,7 +85,7 @@ struct leader_group {
 struct partition_leader_state {
   struct request {
     caf::typed_response_promise<v1::CommandReply> promise;  ///< not pending: our own command
-    v1::Command command;
+    std::string batch;  ///< an encoded CommandBatch with only this command
   };
   leader_options options;
   leader_desk desk;

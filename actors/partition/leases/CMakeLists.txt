@@ -1,2 +1,2 @@
-dunlin_library(lease_table GROUP partition SOURCES lease_table.cpp row_activity.cpp
+dunlin_library(lease_table GROUP partition SOURCES lease_table.cpp replica_terms.cpp row_activity.cpp
   LINK dunlin::vocabulary dunlin::planted dunlin::protocol PkgConfig::XXHASH)

@@ -48,6 +48,7 @@ bool lease_table::make_room(time now, std::size_t rows) {
 
 std::optional<v1::LeaseGrant> lease_table::lend(time now, const v1::LeaseHolder& who, duration span,
                                                 std::span<const row_hash> rows) {
+  const std::scoped_lock lock(guard_);
   if (!rows.empty() && !make_room(now, rows.size())) rows = {};
   if (const auto known = find(who); rows.empty() && (!known || holders_.at(*known).rows == 0))
     return std::nullopt;
@@ -72,17 +73,35 @@ std::optional<v1::LeaseGrant> lease_table::lend(time now, const v1::LeaseHolder&
   return grant;
 }
 
-void lease_table::acknowledge(const v1::LeaseHolder& who, const v1::RenewLeases& taken) {
-  const auto number = find(who);
-  if (!number || taken.session().term() != term_ || taken.session().number() != *number) return;
-  auto& one = holders_.at(*number);
-  if (taken.recalls() <= one.acknowledged || taken.recalls() > one.recalls) return;
-  one.acknowledged = taken.recalls();
+/// Returns false if the holder speaks of another session.
+bool lease_table::forget_taken(session number, const v1::RenewLeases& taken) {
+  auto& one = holders_.at(number);
+  if (taken.session().term() != term_ || taken.session().number() != number ||
+      taken.recalls() > one.recalls)
+    return false;
+  one.acknowledged = std::max(one.acknowledged, taken.recalls());
   while (one.latest.size() > one.recalls - one.acknowledged)
     one.latest.pop_front();
+  return true;
+}
+
+void lease_table::acknowledge(const v1::LeaseHolder& who, const v1::RenewLeases& taken) {
+  const std::scoped_lock lock(guard_);
+  const auto number = find(who);
+  if (!number || !forget_taken(*number, taken)) return;
   std::erase_if(awaited_, [&](const auto& entry) {
-    return entry.second.from == *number && entry.second.recalls <= one.acknowledged;
+    return entry.second.from == *number && entry.second.recalls <= taken.recalls();
   });
+}
+
+std::optional<v1::LeaseRecalls> lease_table::confirm(time now, const v1::LeaseHolder& who,
+                                                     const v1::RenewLeases& taken) {
+  const std::scoped_lock lock(guard_);
+  const auto number = find(who);
+  if (!number) return std::nullopt;
+  forget_taken(*number, taken);
+  holders_.at(*number).confirmed_at = now;
+  return recalls_of(*number);
 }
 
 void lease_table::count_less(holder& one, std::size_t rows) {
@@ -105,6 +124,7 @@ bool lease_table::recall_row(time now, row_hash row) {
   if (!has_rows() || planted<"lease_recall_missed">()) return false;
   const auto found = lent_.extract(row);
   if (!found) return false;
+  const std::scoped_lock lock(guard_);
   for (const auto number : found.mapped()) {
     auto& one = holders_.at(number);
     count_less(one, 1);
@@ -127,6 +147,7 @@ void lease_table::recall_all_of(time now, session number) {
 
 void lease_table::recall_all(time now) {
   if (!has_rows()) return;
+  const std::scoped_lock lock(guard_);
   for (const auto& [number, one] : holders_)
     if (one.rows > 0) recall_all_of(now, number);
   lent_ = decltype(lent_)();
@@ -155,6 +176,7 @@ v1::LeaseRecalls lease_table::recalls_of(session number) const {
 }
 
 std::vector<lease_table::recall> lease_table::take_recalls(time now) {
+  const std::scoped_lock lock(guard_);
   std::vector<recall> all;
   for (const auto number : std::exchange(unsent_, {}))
     if (const auto one = holders_.find(number); one != holders_.end() && now < one->second.until)
@@ -163,6 +185,7 @@ std::vector<lease_table::recall> lease_table::take_recalls(time now) {
 }
 
 std::set<node_id> lease_table::on_timer(time now) {
+  const std::scoped_lock lock(guard_);
   std::set<node_id> silent;
   std::erase_if(awaited_, [&](const auto& entry) {
     if (now < entry.second.until) return false;
@@ -176,7 +199,8 @@ std::set<node_id> lease_table::on_timer(time now) {
   sweep_at_ = now + limits_.idle_max / 4;
   std::set<session> idle;
   for (auto& [number, one] : holders_)
-    if (now >= one.until + limits_.idle_max && now >= one.excluded_until) {
+    if (now >= std::max(one.until, one.confirmed_at) + limits_.idle_max &&
+        now >= one.excluded_until) {
       count_less(one, one.rows);
       sessions_.erase({one.name.node(), one.name.life()});
       idle.insert(number);

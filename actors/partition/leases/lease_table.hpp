@@ -1,5 +1,6 @@
 /// LEASE TABLE: which nodes hold leases on which rows of a partition, and which recalls the leader
 /// waits for (docs/decisions/0091). It serves one term, and knows no clock and no actor.
+/// confirm() may be called on any thread, and all else only on its owner's.
 #pragma once
 
 #include "actors/partition/leases/node_leases.hpp"
@@ -13,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
@@ -32,6 +34,7 @@ struct limits {
 };
 
 /// A holder relies on a lease for `valid` by its clock. That is over after `wait` by the leader's.
+/// If both are zero, each read needs a confirmation, and no write waits.
 struct duration {
   time valid{}, wait{};
 };
@@ -56,6 +59,10 @@ public:
   std::optional<v1::LeaseGrant> lend(time now, const v1::LeaseHolder& who, duration span,
                                      std::span<const row_hash> rows);
   void acknowledge(const v1::LeaseHolder& who, const v1::RenewLeases& taken);
+  /// Returns all recalls that the holder has not taken, or none if it has no session.
+  std::optional<v1::LeaseRecalls> confirm(time now, const v1::LeaseHolder& who,
+                                          const v1::RenewLeases& taken);
+  std::uint64_t term() const { return term_; }
 
   /// Returns whether anybody had a lease on the row.
   bool recall_row(time now, row_hash row);
@@ -82,6 +89,7 @@ private:
   struct holder {
     v1::LeaseHolder name;
     time until{};  ///< its leases have ended by then
+    time confirmed_at{};
     time excluded_until{};
     std::size_t rows = 0;
     std::uint64_t recalls = 0;
@@ -96,6 +104,7 @@ private:
 
   std::optional<session> find(const v1::LeaseHolder& who) const;
   session open(const v1::LeaseHolder& who);
+  bool forget_taken(session number, const v1::RenewLeases& taken);
   bool make_room(time now, std::size_t rows);
   void await(time now, session number);
   void recall_all_of(time now, session number);
@@ -107,6 +116,7 @@ private:
   std::uint64_t term_;
   std::shared_ptr<node_leases> of_node_;
   limits limits_;
+  std::mutex guard_;  // of the next two, which the owner may search without it
   std::map<std::pair<node_id, std::uint64_t>, session> sessions_;  // by node and life
   std::map<session, holder> holders_;
   session last_session_;

@@ -112,7 +112,7 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   return to;
 }
 
-std::optional<message> decode(const v1::RaftMessage& from) {
+std::optional<message> decode(v1::RaftMessage from) {
   if (from.kind() < v1::RaftMessage::APPEND || from.kind() > v1::RaftMessage::SNAPSHOT_REPLY)
     return std::nullopt;
   message to;
@@ -139,11 +139,12 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.needs_state_at = from.needs_state_at();
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
-  for (const auto& e : from.entries()) {
+  for (auto& e : *from.mutable_entries()) {
     if (!v1::RaftEntry::Kind_IsValid(e.kind())) return std::nullopt;
     const auto kind = static_cast<entry_kind>(e.kind());
     buffer data;
-    if (kind != entry_kind::noop) data = std::make_shared<const std::string>(e.data());
+    if (kind != entry_kind::noop)
+      data = std::make_shared<const std::string>(std::move(*e.mutable_data()));
     to.entries.push_back({e.term(), e.index(), kind, std::move(data)});
   }
   return to;

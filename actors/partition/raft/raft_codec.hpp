@@ -12,7 +12,7 @@ namespace dunlin::raft {
 v1::RaftMessage encode(const message& from, partition_id partition);
 
 /// None: of a kind that this release does not know.
-std::optional<message> decode(const v1::RaftMessage& from);
+std::optional<message> decode(v1::RaftMessage from);
 
 /// Entries of kind configuration hold a dunlin.v1.RaftConfiguration.
 configuration_codec stored_configurations();

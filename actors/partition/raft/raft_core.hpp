@@ -51,9 +51,11 @@ public:
   result<position> propose(buffer command);
 
   /// Asks for a linearizable read; the id comes back in reads or reads_failed (batched: one round
-  /// of heartbeats serves all waiting; none is needed under a lease). Errors: not_leader,
-  /// overloaded.
-  result<std::uint64_t> read();
+  /// of heartbeats serves all waiting; none is needed under a lease, or if the asker confirms).
+  /// Errors: not_leader, overloaded.
+  result<std::uint64_t> read(const voter_term& asker = {});
+  /// The asker and this leader are a majority in its term.
+  bool is_confirmed_by(const voter_term& asker) const;
 
   /// Whether a leader asks for leases: not while a voter might come back as one that forgets them.
   void let_lease(bool yes) { asks_for_lease_ = yes; }

@@ -9,8 +9,19 @@
 
 namespace dunlin::raft {
 
-result<std::uint64_t> raft_core::read() {
+bool raft_core::is_confirmed_by(const voter_term& asker) const {
+  return asker.term == hard_.term && may_read() && roster_.accepts(asker.node, asker.life) &&
+         roster_.is_quorum(
+             [&](const node_id& name) { return name == config_.self || name == asker.node; });
+}
+
+result<std::uint64_t> raft_core::read(const voter_term& asker) {
   if (!leads() || lacks_state_) return ec::not_leader;
+  if (is_confirmed_by(asker)) {
+    DUNLIN_REACHED("raft.read_confirmed_by_asker");
+    reads_done_.push_back({++read_id_, commit_});
+    return read_id_;
+  }
   if (has_lease()) {
     DUNLIN_REACHED("raft.read_under_lease");
     reads_done_.push_back({++read_id_, commit_});

@@ -30,6 +30,7 @@ struct configuration {
   std::uint64_t order = 0;       ///< that made these voters; 0: the group began with them
   std::uint32_t recoveries = 0;  ///< how often voters were named without a majority
   bool is_joint() const { return !outgoing.empty(); }
+  friend bool operator==(const configuration&, const configuration&) = default;
 };
 /// How entries of kind configuration say it. Null: they are not read, nor written.
 struct configuration_codec {
@@ -44,6 +45,13 @@ struct entry {
   index_t index = 0;
   entry_kind kind = entry_kind::noop;
   buffer data;  ///< null for noop
+};
+
+/// A replica was still in this term after a read had arrived at its node.
+struct voter_term {
+  node_id node;
+  term_t term = 0;
+  life_t life = 0;
 };
 
 struct hard_state {

@@ -4,6 +4,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/scheduling/turns_here.hpp"
 #include "runtime/thread_name.hpp"
 
 #include <algorithm>
@@ -106,12 +107,15 @@ static void flush(self_pointer self) {
   }
   if (const auto done = state.log->flush(); !done) return stop(self, "flush", done.error());
   const auto full = state.log->full();
+  scheduling::turns_here turns;
+  const auto is_idle = self->mailbox().empty();
   for (const auto& [group, answer] : stored)
     self->send(answer.to, log_stored{answer.token, full});
   for (const auto& [group, answer] : refused)
     self->send(answer.to, log_refused{answer.token});
   share_out(self);
   self->send(self, caf::update_atom_v);
+  if (is_idle) turns.run();
 }
 
 /// Mailboxes are first in, first out: what is already here joins this flush.

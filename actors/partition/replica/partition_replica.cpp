@@ -23,13 +23,13 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
   turns->start();     // if it fails the actor has ended: none of these is called
   auto& it = *turns;  // lives as long as the behaviour: the state holds it
   return {
-      [&it](const v1::PartitionCommand& wish) { return it.on_command(wish); },
+      [&it](v1::PartitionCommand& wish) { return it.on_command(std::move(wish)); },
       [&it](const v1::PartitionQuery& wish) {
         auto reply = it.on_query(wish);
         it.watch_cache();
         return reply;
       },
-      [&it](const v1::RaftMessage& incoming) { it.on_message(incoming); },
+      [&it](v1::RaftMessage& incoming) { it.on_message(std::move(incoming)); },
       [&it](const v1::GetReplicaStatus&) { return it.status(); },
       [&it](const log_stored& done) { it.on_stored(done); },
       [&it](const log_refused& no) { it.on_refused(no); },

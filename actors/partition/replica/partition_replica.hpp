@@ -37,7 +37,8 @@ class rest_board;
 }
 namespace leases {
 class node_leases;
-}
+class replica_terms;
+}  // namespace leases
 struct row_memory;
 
 /// How leaders lend their read leases (docs/decisions/0091).
@@ -45,6 +46,7 @@ struct lending_options {
   std::function<lease_holder_actor(const node_id&)> holder_at;  ///< null: they lend none
   metrics* counts = nullptr;                                    ///< outlives the actor
   std::shared_ptr<leases::node_leases> of_node;
+  std::shared_ptr<leases::replica_terms> terms;  ///< of the node
 };
 
 struct partition_replica_options {

@@ -2,6 +2,7 @@
 // for (decision 13, docs/decisions/0011).
 #include "actors/partition/replica/replica_turns.hpp"
 #include "messages/cache_types.hpp"
+#include "runtime/ask.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -57,7 +58,7 @@ static outbox_rows::row row_of(const partition_machine& machine, const announcin
   auto& update = *made.changes.back().add_updates();
   update.set_tick(from.tick());
   update.set_key(from.key());
-  if (!how.carried.contains(from.type())) return made;
+  if (!how.is_carried || !how.is_carried(from.type())) return made;
   const auto now = machine.current(from.type(), from.key());
   // Aggregation keeps one update of an item, so a part that has been overtaken is of little use.
   if (from.base_tick() != 0 && (!now || now->tick == from.tick())) {
@@ -135,11 +136,25 @@ void replica_turns::show_outbox(std::uint64_t rows) {
 void replica_turns::offer_rows() {
   if (announcer_ && machine_) show_outbox(machine_->outbox_rows());
   if (!announcer_ || !machine_ || offered_through_ == machine_->tick()) return;
+  const auto is_many =
+      machine_->tick() - offered_through_ >= options_.announcing.limits.message_rows_max;
+  if (now() < offer_next_ && !is_many) {
+    if (std::exchange(is_offer_due_, true)) return;
+    return call_later(self_, offer_next_ - now(), [this] {
+      is_offer_due_ = false;
+      try {
+        offer_rows();
+      } catch (const store_error& error) {
+        on_store_error("announce", error);
+      }
+    });
+  }
   const auto fresh = machine_->outbox(offered_through_, offer_room_);
   // No row ever appears at or below the tick that was reached.
   const auto all = fresh.size() < offer_room_;
   offered_through_ = all ? machine_->tick() : offered_through_;
   if (fresh.empty()) return;
+  offer_next_ = now() + options_.announcing.window;
   outbox_rows offer;
   for (const auto& one : fresh)
     offer.rows.push_back(row_of(*machine_, options_.announcing, one));

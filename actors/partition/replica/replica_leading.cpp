@@ -77,7 +77,7 @@ static caf::error standby_unheard() {
   return make_error(ec::unavailable, "the standby may have taken over");
 }
 
-caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {
+caf::result<v1::CommandReply> replica_turns::on_command(v1::PartitionCommand&& wish) {
   if (!leader_) return not_leader();
   wake();
   if (is_held(replication::bucket_written_by(wish.command()))) return standby_unheard();
@@ -86,7 +86,7 @@ caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionComma
   if (!take_room_for_body(wish.command()))
     return leader_ ? make_error(ec::unsupported, "no room for small bodies") : not_leader();
   requests_.add(wish.command());
-  return self_->delegate(leader_, wish);
+  return self_->delegate(leader_, std::move(wish));
 }
 
 void replica_turns::on_propose(const propose_round& wish) {
@@ -122,12 +122,13 @@ caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wi
   }
   if (wish.has_renew_leases()) return renew_leases(wish);
   if (core_->leads() && is_held(replication::bucket_read_by(wish))) return standby_unheard();
-  if (resting_ && core_->leads() && !core_->has_lease()) {
+  const raft::voter_term asker{wish.asker().node(), wish.asker().term(), wish.asker().life()};
+  if (resting_ && core_->leads() && !core_->is_confirmed_by(asker) && !core_->has_lease()) {
     core_->take_leases(options_.rest->account(options_.id));
     // The followers would leave their boards for each round, and clients may ask for many.
     if (!core_->has_lease() && (options_.read_lease || is_of_a_client(wish))) wake();
   }
-  const auto id = core_->read();
+  const auto id = core_->read(asker);
   if (!id)
     return id.error() == ec::not_leader ? not_leader() : make_error(id.error(), core_->leader());
   auto promise = self_->make_response_promise<v1::QueryReply>();

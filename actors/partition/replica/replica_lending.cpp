@@ -2,6 +2,8 @@
 // change too early (docs/decisions/0091).
 #include "actors/partition/replica/replica_lending.hpp"
 
+#include "actors/partition/leases/replica_terms.hpp"
+#include "actors/partition/raft/raft_codec.hpp"
 #include "actors/partition/replica/replica_turns.hpp"
 #include "actors/partition/rest/rest_board.hpp"
 #include "messages/error.hpp"
@@ -17,9 +19,8 @@ leases::time replica_turns::lease_now() const { return options_.clock->since_boo
 
 void replica_turns::start_lending() {
   const auto& how = options_.lending;
-  // The only voter lends only to its own node, whose clock stands still whenever its own does.
-  const auto may_lend = options_.read_lease || core_->voters().size() == 1;
-  if (!how.holder_at || !may_lend || !options_.clock->since_boot()) return;
+  if (!how.holder_at || !options_.clock->since_boot()) return;
+  stop_lending();
   lending_ = std::make_unique<replica_lending>(
       options_.id, led_term_, how.of_node, [this] { return lease_now(); }, options_.random->next());
   lending_->lent = &how.counts->counter("dunlin_partition_leases_lent_total",
@@ -32,13 +33,37 @@ void replica_turns::start_lending() {
       &how.counts->counter("dunlin_partition_lease_recalls_missed_total",
                            "Times that a partition had to wait for the end of a node's leases");
   machine_->observe(&lending_->rows);
+  publish_term();
 }
 
-// Nobody can be elected before the leases have ended, so they need no recall.
+void replica_turns::publish_term() {
+  if (!options_.lending.terms || stopped_) return;
+  leases::replica_terms::replica now{published_term_ = core_->term(), core_->life()};
+  if (lending_) {
+    now.table = &lending_->table;
+    now.voters = raft::to_message(lending_->published_voters = core_->in_force());
+  }
+  options_.lending.terms->publish(options_.id, seat(), std::move(now));
+}
+
+void replica_turns::follow_term() {
+  if (published_term_ != core_->term() ||
+      (lending_ && lending_->published_voters != core_->in_force()))
+    publish_term();
+}
+
+void replica_turns::withdraw_term() {
+  if (std::exchange(published_term_, 0) != 0) options_.lending.terms->withdraw(options_.id, seat());
+}
+
+// The leases need no recall. Those by the clock end before anybody can be elected, and the others
+// are not confirmed any more.
 void replica_turns::stop_lending() {
   if (!lending_) return;
   if (machine_) machine_->observe(nullptr);
   const auto ended = std::move(lending_);
+  withdraw_term();
+  publish_term();
   for (const auto& [barrier, output] : ended->held)
     output(false);
 }
@@ -67,16 +92,19 @@ void replica_turns::deliver_after_recalls(caf::typed_response_promise<v1::QueryR
 
 std::optional<v1::LeaseGrant> replica_turns::lend(const v1::LeaseHolder& to,
                                                   std::span<const leases::row_hash> rows) {
-  // A lone voter leads again at once after a restart, so its leases must end with its process.
-  const auto is_alone = core_->voters().size() == 1;
-  if ((is_alone && to.node() != options_.self) || (rows.empty() && !lending_->table.has_rows()) ||
-      !lending_->table.serves(lease_now(), to))
+  if ((rows.empty() && !lending_->table.has_rows()) || !lending_->table.serves(lease_now(), to))
     return std::nullopt;
-  if (resting_) core_->take_leases(options_.rest->account(options_.id));
-  const auto span = core_->lend();
-  if (span.valid <= leases::time{}) return std::nullopt;
+  // A lone voter leads again at once after a restart, so only its own node may trust the clock.
+  // That node's clock also stands still whenever its own does.
+  const auto is_alone = core_->voters().size() == 1;
+  const auto by_clock = is_alone ? to.node() == options_.self : options_.read_lease;
+  if (by_clock && resting_) core_->take_leases(options_.rest->account(options_.id));
+  const auto span = by_clock ? core_->lend() : raft::raft_core::lent_lease{};
+  if (by_clock && span.valid <= leases::time{}) return std::nullopt;
   if (!lending_->table.has_rows()) lending_->basis = machine_->basis_of_answers();
-  return lending_->table.lend(lease_now(), to, {span.valid, span.wait}, rows);
+  auto grant = lending_->table.lend(lease_now(), to, {span.valid, span.wait}, rows);
+  if (grant && !by_clock) grant->set_lender(options_.self);
+  return grant;
 }
 
 v1::QueryReply replica_turns::answer_with_lease(const v1::PartitionQuery& query) {

@@ -3,6 +3,7 @@
 
 #include "actors/partition/leases/lease_table.hpp"
 #include "actors/partition/leases/row_activity.hpp"
+#include "actors/partition/raft/raft_types.hpp"
 #include "runtime/observe/metrics.hpp"
 
 #include <deque>
@@ -25,6 +26,7 @@ struct replica_lending {
   std::string basis;                                  ///< as the machine had it at the last grant
   std::deque<std::pair<std::uint64_t, output>> held;  ///< each behind its barrier
   std::optional<leases::time> timer_at;
+  raft::configuration published_voters;
   counter *lent = nullptr, *renewed = nullptr, *recalled = nullptr, *missed = nullptr;
 };
 

@@ -16,7 +16,10 @@ namespace dunlin {
 replica_turns::replica_turns(self_pointer self, partition_replica_options options)
     : self_{self}, options_{std::move(options)}, changes_{{}, now_us()} {}
 
-replica_turns::~replica_turns() { leave_rest_board(); }
+replica_turns::~replica_turns() {
+  leave_rest_board();
+  withdraw_term();
+}
 
 std::chrono::milliseconds replica_turns::now() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -80,6 +83,7 @@ void replica_turns::end(const caf::error& reason) {
   leave_rest_board();
   reads_.fail_all(make_error(ec::stopping));
   stop_lending();
+  withdraw_term();
   if (leader_) self_->send(leader_, leadership_lost{});
   stop_announcing();
   self_->quit(reason);
@@ -93,12 +97,13 @@ void replica_turns::arm_tick() {
   self_->delayed_send(self_, wait, caf::tick_atom_v);
 }
 
-void replica_turns::on_message(const v1::RaftMessage& incoming) {
+void replica_turns::on_message(v1::RaftMessage&& incoming) {
   if (incoming.partition() != options_.id) return;
-  auto decoded = raft::decode(incoming);
+  const auto space = static_cast<fullness>(incoming.fullness());
+  auto decoded = raft::decode(std::move(incoming));
   if (!decoded) return;
   if (std::ranges::count(core_->voters(), decoded->from) > 0)
-    voter_space_.hear(decoded->from, static_cast<fullness>(incoming.fullness()), now());
+    voter_space_.hear(decoded->from, space, now());
   if (resting_ && core_->leads() && decoded->rest && decoded->term == core_->term()) {
     // The offer to rest may have been repeated before the first answer arrived.
     if (!core_->has_open_reads()) return;
@@ -182,7 +187,6 @@ void replica_turns::tick_core() {
   core_->let_newcomers_in(machine_ != nullptr);
   core_->let_lease(options_.read_lease && machine_);
   core_->let_rest(is_fit_to_rest());
-  if (leader_ && machine_ && !installing_ && !lending_) start_lending();  // the last voter left
   follow_order();
   // Who cannot store a vote had better not ask for any: the others would wait for it.
   if (core_->leads() || !disk_.is_silent()) core_->tick();
@@ -225,6 +229,7 @@ void replica_turns::turn() {
 
 void replica_turns::perform(raft::ready work) {
   if (options_.observer) options_.observer(*core_, work);
+  follow_term();
   store(work);
   for (const auto& m : work.messages)
     if (const auto& to = peer(m.to)) {

@@ -35,7 +35,7 @@ public:
   void stop(const char* step, ec reason, const std::string& detail);
   void end(const caf::error& reason);
 
-  void on_message(const v1::RaftMessage& incoming);
+  void on_message(v1::RaftMessage&& incoming);
   void on_stored(const log_stored& done);
   void on_tick();
   void on_step_aside(const node_id& successor);
@@ -48,7 +48,7 @@ public:
   void on_force(const v1::ForceVoters& order);
   void on_retire();
   // replica_leading.cpp
-  caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
+  caf::result<v1::CommandReply> on_command(v1::PartitionCommand&& wish);
   caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
   void on_propose(const propose_round& wish);
   // replica_resting.cpp
@@ -127,6 +127,9 @@ private:
   leases::time lease_now() const;
   void start_lending();
   void stop_lending();
+  void publish_term();
+  void follow_term();
+  void withdraw_term();
   /// While this is true, whatever shows the state must leave through hold_output().
   bool holds_output() const;
   void hold_output(replica_lending::output output);
@@ -261,10 +264,13 @@ private:
   announcer_actor announcer_;                         // of led_term_; null: none
   std::uint64_t offered_through_ = 0;                 // it was given the rows up to this tick
   std::size_t offer_room_ = 0;                        // rows that it would take now
+  std::chrono::milliseconds offer_next_{};            // rows wait until then, unless they are many
+  bool is_offer_due_ = false;                         // a timer waits for offer_next_
   gauge* outbox_rows_ = nullptr;                      // of the registry; null: never shown
   std::uint64_t outbox_shown_ = 0;
   waiting_reads reads_;
   std::unique_ptr<replica_lending> lending_;  // of led_term_; null: none
+  raft::term_t published_term_ = 0;
 
   std::string scrub_from_;  // empty: between two rounds
   std::chrono::milliseconds scrub_next_{};

@@ -4,7 +4,6 @@
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -20,23 +19,24 @@ std::chrono::milliseconds lease_delay(const files::Query& query) {
   return std::chrono::milliseconds(is_range ? 1 : 0);
 }
 
-/// Reads the items of one request, and keeps the leases on which the later ones depend.
+/// Reads the items of one request, of which the later ones depend on the earlier.
 class path_reader {
 public:
-  explicit path_reader(context& c) : c_(c), now_(c.world.steady_time()) {}
+  explicit path_reader(context& c)
+      : c_(c), items_(c.world, c.bucket.id(), *c.world.file_pacer(), c.world.steady_time()) {}
 
   /// Returns the directory's entry, or the reply that ends the walk. Null: it has no lease.
   task<shared_reply> pass(const files::Query& query) {
-    auto found = co_await read(query);
-    if (!keep(found) || found.reply->error() != files::OK) co_return found.reply;
-    if (!found.lease) co_return nullptr;
-    leases_.push_back(std::move(found.lease));
+    auto found = co_await items_.read(query, lease_delay(query));
+    if (found.reply && found.reply->error() == files::OK && !found.has_lease) co_return nullptr;
+    has_passed_ = true;
     co_return found.reply;
   }
 
   task<shared_reply> finish(const files::Query& query) {
-    auto found = co_await read(query);
-    if (keep(found) || leases_.empty()) co_return found.reply;
+    auto found = co_await items_.read(query, lease_delay(query));
+    is_current_ = !has_passed_ && found.is_current;
+    if (found.reply || !has_passed_) co_return found.reply;
     // The file is busy, but its directories need not be read again.
     auto asking = files::call(c_.world, c_.bucket.id(), query);
     auto reply = co_await asking;
@@ -44,27 +44,13 @@ public:
     co_return std::make_shared<const files::Reply>(std::move(reply));
   }
 
-  /// Returns whether all that led to the last reply has been true from its read until now.
-  bool is_unchanged() const {
-    return std::ranges::all_of(leases_, [](const auto& one) { return one->holds(); });
-  }
+  /// Returns whether the last reply was true together with all that led to it.
+  coro::async<bool> confirm() { return is_current_ ? coro::ready(true) : items_.confirm(); }
 
 private:
-  task<files::leased_reply> read(const files::Query& query) {
-    return files::read_leased(c_.world, c_.bucket.id(), query, *c_.world.file_pacer(), now_,
-                              lease_delay(query));
-  }
-
-  /// Returns false if there is no reply.
-  bool keep(files::leased_reply& found) {
-    if (!found.reply) return false;
-    std::ranges::move(found.earlier_leases, std::back_inserter(leases_));
-    return true;
-  }
-
   context& c_;
-  std::chrono::milliseconds now_;
-  std::vector<std::shared_ptr<const read_lease>> leases_;
+  files::leased_reader items_;
+  bool has_passed_ = false, is_current_ = false;
 };
 
 task<shared_reply> walk_names(path_reader& path, const files::Query::GetObject& wish,
@@ -106,7 +92,10 @@ task<shared_reply> get_with_leases(context& c, const files::Query& query) {
   auto reading = names.size() > 1 ? walk_names(path, query.get_object(), std::move(names))
                                   : path.finish(query);
   auto reply = co_await reading;
-  co_return path.is_unchanged() ? reply : nullptr;
+  if (!reply) co_return nullptr;
+  auto confirming = path.confirm();
+  const auto is_current = co_await confirming;
+  co_return is_current ? reply : nullptr;
 }
 
 }  // namespace dunlin::s3

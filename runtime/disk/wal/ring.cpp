@@ -171,6 +171,7 @@ result<bool> ring::grow_a_little() {
   }
   growing_->filled = until;
   if (until < config_.segment_bytes) return false;
+  bytes.drop_from_memory(0, until);
   spare_.push_back(std::move(growing_->next));
   growing_.reset();
   return true;

@@ -32,6 +32,7 @@ public:
   /// in spare(). An empty folder is made and stays empty.
   result<void> open();
 
+  disk& storage() { return disk_; }
   std::map<std::uint64_t, segment>& used() { return used_; }
   std::deque<segment>& spare() { return spare_; }
   std::uint64_t segment_bytes() const { return config_.segment_bytes; }

@@ -5,17 +5,27 @@
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <array>
+
 namespace dunlin::wal {
 
 result<void> log::parts::flush() {
   if (batch.empty()) return {};
   auto& bytes = *tail_file().bytes;
-  if (auto written = bytes.pwrite(batch_start, batch); !written) return written;
+  const std::array<std::string_view, 2> pieces{last_block, batch};
+  const auto from = batch_start - last_block.size();
+  if (auto written = tail_writer->write(from, pieces, appender::path::direct); !written)
+    return written;
   // As if a sync now and then were enough.
   const auto later = planted(bug::answer_before_fsync) && flushes % 16 != 0;
   if (auto synced = later ? result<void>() : bytes.sync(); !synced) return synced;
   ++flushes;
   batch_start += batch.size();
+  const auto kept = batch_start % appender::block_bytes;
+  if (kept <= batch.size())
+    last_block.assign(batch, batch.size() - kept);
+  else
+    last_block += batch;
   batch.clear();
   return {};
 }
@@ -33,6 +43,11 @@ result<void> log::parts::make_durable(const recovered_log& found) {
   if (auto renewed = renew_as_read(bytes, found.synced, found.unsynced); !renewed) return renewed;
   if (!found.sealed)
     if (auto zeroed = files.zero(tail_file(), found.tail_end); !zeroed) return zeroed;
+  auto block = bytes.pread(batch_start / appender::block_bytes * appender::block_bytes,
+                           batch_start % appender::block_bytes);
+  if (!block) return block.error();
+  last_block = std::move(*block);
+  open_tail();
   return bytes.sync();
 }
 

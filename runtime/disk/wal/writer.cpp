@@ -82,6 +82,10 @@ result<void> log::parts::roll_sealed() {
   return make_spare();
 }
 
+void log::parts::open_tail() {
+  tail_writer.emplace(files.storage(), tail_file().path, *tail_file().bytes, files.segment_bytes());
+}
+
 /// Takes a spare segment as the tail. Its head is durable before its first record: a record proves
 /// that there was a head.
 result<void> log::parts::start_new() {
@@ -93,6 +97,8 @@ result<void> log::parts::start_new() {
   files.spare().pop_front();
   batch_start = 0;
   batch.clear();
+  last_block.clear();
+  open_tail();
   const auto takes_pieces = had_pieces || files.entry_bytes_max() > payload_max();
   tail_file().format = takes_pieces ? format_with_pieces : format_version;
   put({.term = tail_file().format, .index = files.segment_bytes(), .kind = record_kind::head});

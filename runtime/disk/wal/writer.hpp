@@ -2,6 +2,7 @@
 /// begin and are cleaned. Internal to the log.
 #pragma once
 
+#include "runtime/disk/appender.hpp"
 #include "runtime/disk/wal/log_index.hpp"
 #include "runtime/disk/wal/record.hpp"
 #include "runtime/disk/wal/recovery.hpp"
@@ -29,6 +30,8 @@ struct log::parts {
   std::uint64_t tail = 0;
   std::uint64_t batch_start = 0;
   std::string batch;
+  std::string last_block;  // what precedes the batch in its first block, which is written again
+  std::optional<appender> tail_writer;
   std::optional<ec> stopped;
   std::uint64_t flushes = 0;
   std::uint64_t sealed_oldest = 1;  // a start reads from here on
@@ -47,6 +50,7 @@ struct log::parts {
   result<void> start();
   result<void> make_durable(const recovered_log& found);
   result<void> start_new();
+  void open_tail();
   result<void> flush();
   result<void> roll();
   result<void> roll_sealed();

@@ -56,6 +56,55 @@ void order_split(lease_stage& stage) {
   directed::insist_on(stage.cluster, order);
 }
 
+constexpr auto grant_delay_max = 150ms;
+
+/// The holder reads the item, and the reply with its lease is overtaken by later frames.
+void delay_grant(lease_stage& stage) {
+  auto& cluster = stage.cluster;
+  const auto& lent = reached_at<"lease.lent">::place;
+  const auto usual = cluster.network().faults();
+  auto disorder = usual;
+  disorder.overtaken_per_million = 1'000'000;
+  disorder.overtake_max = grant_delay_max;
+  stage.wait_until_quiet();
+  // The query waits in the cut, so that it is not sent in disorder itself.
+  cluster.network().cut(stage.holder, voters_of(cluster).front());
+  stage.items.read(stage.item, stage.holder);
+  cluster.time().run_for(10ms);
+  const auto before = lent.times();
+  cluster.network().set_faults(disorder);
+  cluster.network().heal_all();
+  cluster.time().driver().run_until([&] { return lent.times() > before; }, 400ms, 100us);
+  cluster.network().set_faults(usual);
+}
+
+void await_grant(lease_stage& stage) {
+  const auto end = stage.cluster.time().now() + grant_delay_max + 50ms;
+  stage.read_until([&] { return stage.cluster.time().now() > end; }, "wait for the grant");
+}
+
+/// Every node is read only when the change has ended.
+void change_without_reads(lease_stage& stage) {
+  stage.items.change(stage.item, stage.writer);
+  require(stage.cluster.time().driver().run_until(
+              [&] { return !stage.items.is_changing(stage.item); }, 30s, 1ms),
+          "change its item");
+}
+
+// Nobody can tell them of the change when they go on.
+void change_while_frozen(lease_stage& stage, const std::set<node_id>& nodes) {
+  stage.lend();
+  for (const auto& name : nodes)
+    stage.cluster.freeze(name);
+  stage.cut_off(nodes);
+  stage.cluster.time().run_for(3s);
+  change_without_reads(stage);
+  for (const auto& name : nodes)
+    stage.cluster.resume(name);
+  stage.items.read(stage.item, stage.holder);
+  stage.cluster.time().run_for(300ms);
+}
+
 }  // namespace
 
 void cut_off_holder(lease_stage& stage) {
@@ -201,27 +250,47 @@ void learn_elsewhere(lease_stage& stage) {
 
 // In the first round the holder has no session with the leader yet.
 void overtake_grant(lease_stage& stage) {
-  auto& cluster = stage.cluster;
-  const auto& lent = reached_at<"lease.lent">::place;
-  const auto leader = voters_of(cluster).front();
-  const auto usual = cluster.network().faults();
-  auto disorder = usual;
-  disorder.overtaken_per_million = 1'000'000;
-  disorder.overtake_max = 150ms;
   for (auto round = 0; round < 3; ++round) {
-    stage.wait_until_quiet();
-    // The query waits in the cut, so that only the reply is sent in disorder.
-    cluster.network().cut(stage.holder, leader);
+    delay_grant(stage);
+    stage.change();
+    await_grant(stage);
+  }
+  stage.lend();
+}
+
+void freeze_holder(lease_stage& stage) { change_while_frozen(stage, {stage.holder}); }
+
+void freeze_leader_with_holder(lease_stage& stage) {
+  change_while_frozen(stage, {voters_of(stage.cluster).front(), stage.holder});
+}
+
+void delay_confirmation(lease_stage& stage) {
+  auto& cluster = stage.cluster;
+  stage.lend();
+  cluster.time().run_for(50ms);
+  cluster.network().cut(voters_of(cluster).front(), stage.holder);
+  stage.items.read(stage.item, stage.holder);
+  cluster.time().run_for(5ms);
+  change_without_reads(stage);
+  cluster.time().run_for(5ms);
+  cluster.network().heal_all();
+}
+
+// The confirmation of another item brings the recall.
+void overtake_grant_by_confirmation(lease_stage& stage) {
+  auto& cluster = stage.cluster;
+  const auto other = stage.items.add_object("/work/other");
+  stage.wait_until_quiet();
+  for (auto round = 0; round < 3; ++round) {
+    stage.items.read(other, stage.holder);
+    delay_grant(stage);
+    change_without_reads(stage);
+    stage.items.read(other, stage.holder);
+    cluster.time().run_for(5ms);
+    await_grant(stage);
     stage.items.read(stage.item, stage.holder);
     cluster.time().run_for(10ms);
-    const auto before = lent.times();
-    cluster.network().set_faults(disorder);
-    cluster.network().heal_all();
-    cluster.time().driver().run_until([&] { return lent.times() > before; }, 20ms, 100us);
-    cluster.network().set_faults(usual);
     stage.change();
-    const auto end = cluster.time().now() + disorder.overtake_max + 50ms;
-    stage.read_until([&] { return cluster.time().now() > end; }, "wait for the grant");
   }
   stage.lend();
 }

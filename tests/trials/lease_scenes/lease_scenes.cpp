@@ -19,10 +19,10 @@ namespace {
 using namespace std::chrono_literals;
 
 /// The caches of rights last long, so that a node that is cut off still accepts requests.
-knobs lending_cluster() {
+knobs lending_cluster(bool by_clock) {
   auto shape = directed::small_cluster();
   auto& text = shape.topology;
-  text.insert(text.find("partitions"), "read_lease = true\n");
+  if (by_clock) text.insert(text.find("partitions"), "read_lease = true\n");
   const std::string bounded = "mode = \"bounded\"";
   text.replace(text.find(bounded), bounded.size(), "mode = \"validated\"");
   for (const auto number : {1, 2})
@@ -47,7 +47,7 @@ void play_on(lease_stage& stage, const std::function<void()>& script, findings& 
 }
 
 void play_in_cluster(void (*script)(lease_stage&), const lease_setting& setting, findings& found) {
-  virtual_cluster cluster{setting.seed, lending_cluster()};
+  virtual_cluster cluster{setting.seed, lending_cluster(setting.by_clock)};
   cluster.start_all();
   directed::require(cluster.wait_until_ready(20s), "start its cluster");
   if (setting.kind == quiet_kind::object)
@@ -65,7 +65,7 @@ void play_in_regions(void (*script)(standby_world&, lease_stage&), const lease_s
   std::string slow_news = "[queue]\nnews_interval = '10s'\n";
   for (const auto* type : {"bucket", "user", "policy"})
     slow_news += fmt::format("[cache.{}]\nstaleness_max = '60s'\n", type);
-  standby_world world(setting.seed, 3, slow_news, true);
+  standby_world world(setting.seed, 3, slow_news, setting.by_clock);
   world.must(first_site, "PUT", "/work");
   // Orders and requests between the regions need n1.
   const auto* holder = world.leader_of(1) == "n2" ? "n3" : "n2";
@@ -93,6 +93,11 @@ void play_lease_scene(lease_scene scene, const lease_setting& setting, findings&
     case lease_scene::merge: return in_cluster(lease_scripts::merge);
     case lease_scene::change_learned_elsewhere: return in_cluster(learn_elsewhere);
     case lease_scene::recall_overtakes_grant: return in_cluster(overtake_grant);
+    case lease_scene::holder_frozen: return in_cluster(freeze_holder);
+    case lease_scene::leader_frozen_with_holder: return in_cluster(freeze_leader_with_holder);
+    case lease_scene::late_confirmation: return in_cluster(delay_confirmation);
+    case lease_scene::confirmation_overtakes_grant:
+      return in_cluster(overtake_grant_by_confirmation);
     case lease_scene::standby_switch: return play_in_regions(switch_to_standby, setting, found);
     case lease_scene::standby_takeover: return play_in_regions(promote_standby, setting, found);
   }
@@ -102,8 +107,11 @@ void play_lease_scene(lease_scene scene, const lease_setting& setting, findings&
 
 void run_lease_scene(lease_scene scene, lease_setting setting, findings& found) {
   if (scene == lease_scene::change_learned_elsewhere) setting.earlier_changes = 0;
-  if (scene == lease_scene::change_learned_elsewhere || scene >= lease_scene::standby_switch)
+  if (scene == lease_scene::change_learned_elsewhere ||
+      scene >= lease_scene::confirmation_overtakes_grant)
     setting.kind = quiet_kind::object;
+  if (scene >= lease_scene::holder_frozen && scene < lease_scene::standby_switch)
+    setting.by_clock = false;
   findings own;
   try {
     play_lease_scene(scene, setting, own);
@@ -128,7 +136,8 @@ void run_lease_scene(std::uint64_t seed, findings& found) {
                   {.seed = seed,
                    .kind = kinds.at(seed % kinds.size()),
                    .earlier_changes = static_cast<int>(seed % 3),
-                   .has_drift = seed % 2 == 1},
+                   .has_drift = seed % 2 == 1,
+                   .by_clock = seed % 5 < 2},
                   found);
 }
 

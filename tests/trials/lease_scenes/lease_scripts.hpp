@@ -20,6 +20,10 @@ void merge(lease_stage& stage);
 /// The object must be absent.
 void learn_elsewhere(lease_stage& stage);
 void overtake_grant(lease_stage& stage);
+void freeze_holder(lease_stage& stage);
+void freeze_leader_with_holder(lease_stage& stage);
+void delay_confirmation(lease_stage& stage);
+void overtake_grant_by_confirmation(lease_stage& stage);
 
 // ---- standby_scripts.cpp: the holder is in the first region, and the writer in the second ----
 

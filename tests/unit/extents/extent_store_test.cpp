@@ -73,6 +73,27 @@ TEST_F(ExtentStore, SyncsManyPagesAtOnce) {
   EXPECT_EQ(disk.syncs(), before + 1);
 }
 
+TEST_F(ExtentStore, ABatchOfLongPagesIsOneWriteAndOneSyncAndLeavesMemory) {
+  for (const auto refuses_direct : {false, true}) {
+    disk.refuses_direct = refuses_direct;
+    restart();
+    const std::uint64_t first = refuses_direct ? 10 : 0;
+    ASSERT_TRUE(write(first, "opens an extent"));
+    auto& file = disk.content("extents/" + extent_name(refuses_direct ? 2 : 1));
+    const auto writes = file.writes, syncs = file.syncs;
+    const auto bytes = bytes_of(options.long_page_bytes + 5);
+    for (auto n = first + 4; n > first; --n)
+      ASSERT_TRUE(store->append(page(n, bytes)));
+    ASSERT_TRUE(store->sync());
+    EXPECT_EQ(file.writes, writes + 1);
+    EXPECT_EQ(file.syncs, syncs + 1);
+    EXPECT_FALSE(file.absent.empty());
+    crash();
+    for (auto n = first + 4; n > first; --n)
+      EXPECT_TRUE(read(n) == bytes);
+  }
+}
+
 TEST_F(ExtentStore, HoldsNothingThatWasNotSynced) {
   ASSERT_TRUE(store->append(page(1, "x")));
   EXPECT_EQ(read(1), "error: not found");

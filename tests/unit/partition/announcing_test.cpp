@@ -161,7 +161,7 @@ TEST_F(Announcing, RowsThatWereDroppedBecomeOneChangeOfEverythingOfTheirTypes) {
 
 TEST_F(Announcing, ChangesOfTypesThatAreCarriedBringWhatTheItemIsNow) {
   announcing_options carrying;
-  carrying.carried = {"object"};
+  carrying.is_carried = [](std::string_view type) { return type == "object"; };
   start({"q1"}, carrying);
   put(1);
   world->advance(10ms);

@@ -25,6 +25,24 @@ TEST_F(RaftReads, AreServedAtTheCommitOfTheirBeginning) {
   EXPECT_EQ(bench.at("a").reads[0].index, 2u);
 }
 
+TEST_F(RaftReads, NeedNoRoundIfAVoterInTheLeadersTermAsks) {
+  bench.elect("a");
+  bench.cut("b");
+  bench.cut("c");
+  auto& leader = bench.core("a");
+  const auto life = bench.core("b").life();
+  for (const voter_term& asker : {voter_term{"a", leader.term(), leader.life()},
+                                  {"b", leader.term() + 1, life},
+                                  {"b", leader.term(), life + 1},
+                                  {"stranger", leader.term(), life}})
+    (void)leader.read(asker);
+  bench.settle();
+  EXPECT_THAT(bench.at("a").reads, IsEmpty());
+  (void)leader.read({"b", leader.term(), life});
+  bench.settle();
+  EXPECT_THAT(bench.at("a").reads, SizeIs(1));
+}
+
 TEST_F(RaftReads, ThatWaitTogetherShareOneRound) {
   bench.elect("a");
   bench.passed.clear();

@@ -1,6 +1,7 @@
 // Turns of actors on a thread that is none of the scheduler's.
 #include "runtime/scheduling/turns_here.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
+#include "runtime/scheduling/input_threads.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/event_based_actor.hpp>
@@ -9,7 +10,11 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <condition_variable>
+#include <deque>
 #include <future>
+#include <mutex>
 #include <thread>
 
 namespace dunlin::scheduling {
@@ -19,7 +24,7 @@ using namespace std::chrono_literals;
 
 struct TurnsHere : ::testing::Test {
   TurnsHere() {
-    use_frugal_scheduler(config, 1);
+    use_frugal_scheduler(config, 2);
     system = std::make_unique<caf::actor_system>(config);
   }
   ~TurnsHere() override {
@@ -41,9 +46,17 @@ struct TurnsHere : ::testing::Test {
     return all.back();
   }
 
-  void send(const caf::actor& to, turns_here& turns, int number = 1) {
-    caf::actor_cast<caf::strong_actor_ptr>(to)->enqueue(
-        caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, number), &turns);
+  /// It stays in its turn until the test ends.
+  caf::actor blocker(std::promise<std::thread::id>& entered, const caf::actor& told_before) {
+    all.push_back(system->spawn<caf::lazy_init>(
+        [&entered, told_before, until = ended](caf::event_based_actor* self) -> caf::behavior {
+          return {[&entered, told_before, until, self](int number) {
+            if (told_before) self->send(told_before, number);
+            entered.set_value(std::this_thread::get_id());
+            until.wait();
+          }};
+        }));
+    return all.back();
   }
 
   static std::thread::id value(std::promise<std::thread::id>& of) {
@@ -55,84 +68,103 @@ struct TurnsHere : ::testing::Test {
   caf::actor_system_config config;
   std::unique_ptr<caf::actor_system> system;
   std::vector<caf::actor> all;
+  std::promise<void> end;
+  std::shared_future<void> ended = end.get_future().share();
 };
 
-TEST_F(TurnsHere, TheReceiverAndWhoeverIsWelcomeTakeTheirTurnOnThisThread) {
-  std::promise<std::thread::id> first, second, stranger;
-  const auto far = teller(stranger);
-  const auto helper = teller(second, far);
-  const auto receiver = teller(first, helper);
-  const std::set<caf::actor_id> welcome{receiver.id(), helper.id()};
-  turns_here turns{*system, welcome};
-  send(receiver, turns);
-  turns.run();
+TEST_F(TurnsHere, TheReceiverAndItsSuccessorsTakeTheirTurnOnThisThread) {
+  // The workers are kept busy, because they may take a waiting actor while they are awake.
+  std::array<std::promise<std::thread::id>, 2> workers;
+  for (auto& one : workers) {
+    caf::anon_send(blocker(one, {}), 1);
+    value(one);
+  }
+  std::promise<std::thread::id> first, second;
+  const auto receiver = teller(first, teller(second));
+  turns_here turns;
+  caf::anon_send(receiver, 1);
+  turns.run(1h);
+  end.set_value();
   EXPECT_EQ(value(first), std::this_thread::get_id());
   EXPECT_EQ(value(second), std::this_thread::get_id());
-  EXPECT_NE(value(stranger), std::this_thread::get_id());
 }
 
-TEST_F(TurnsHere, ManyMessagesAreLeftToTheScheduler) {
+TEST_F(TurnsHere, WhatIsNotRunGoesToAWorker) {
+  std::promise<std::thread::id> first;
+  {
+    const turns_here turns;
+    caf::anon_send(teller(first), 1);
+  }
+  EXPECT_NE(value(first), std::this_thread::get_id());
+}
+
+TEST_F(TurnsHere, SuccessorsGoToAWorkerAfterTheBudget) {
+  std::promise<std::thread::id> first, second;
+  const auto receiver = teller(first, teller(second));
+  turns_here turns;
+  caf::anon_send(receiver, 1);
+  turns.run(0us);
+  EXPECT_NE(value(second), std::this_thread::get_id());
+}
+
+TEST_F(TurnsHere, ALongMailboxIsLeftToAWorker) {
   constexpr int messages = 100;
-  std::promise<int> heard;
-  int sum = 0;
+  std::promise<std::thread::id> last;
   all.push_back(system->spawn<caf::lazy_init>([&](caf::event_based_actor*) -> caf::behavior {
     return {[&](int number) {
-      sum += number;
-      if (number == messages) heard.set_value(sum);
+      if (number == messages) last.set_value(std::this_thread::get_id());
     }};
   }));
-  const std::set<caf::actor_id> welcome{all.back().id()};
-  turns_here turns{*system, welcome};
+  turns_here turns;
   for (int i = 1; i <= messages; ++i)
-    send(all.back(), turns, i);
-  turns.run();
-  auto waiting = heard.get_future();
-  ASSERT_EQ(waiting.wait_for(5s), std::future_status::ready);
-  EXPECT_EQ(waiting.get(), messages * (messages + 1) / 2);
+    caf::anon_send(all.back(), i);
+  turns.run(1h);
+  EXPECT_NE(value(last), std::this_thread::get_id());
 }
 
-TEST_F(TurnsHere, TwoThatKeepEachOtherBusyDoNotKeepTheThread) {
-  std::promise<void> over;
-  const auto bounce = [&over](caf::event_based_actor* self) -> caf::behavior {
-    return {[self, &over](int left, const caf::actor& other) {
-      if (left == 0)
-        over.set_value();
-      else
-        self->send(other, left - 1, caf::actor{self});
-    }};
-  };
-  for (int i = 0; i < 2; ++i)
-    all.push_back(system->spawn<caf::lazy_init>(bounce));
-  const std::set<caf::actor_id> welcome{all[0].id(), all[1].id()};
-  turns_here turns{*system, welcome};
-  caf::actor_cast<caf::strong_actor_ptr>(all[0])->enqueue(
-      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, 100'000, all[1]), &turns);
-  turns.run();  // and the scheduler goes on
-  EXPECT_EQ(over.get_future().wait_for(10s), std::future_status::ready);
-}
+/// Stands for a port. A null input ends its threads.
+class inputs {
+public:
+  void add(std::function<void()> handler) {
+    const std::scoped_lock lock(guard_);
+    all_.push_back(std::move(handler));
+    arrived_.notify_all();
+  }
+  bool handle_one() {
+    std::unique_lock lock(guard_);
+    arrived_.wait(lock, [this] { return !all_.empty(); });
+    const auto next = all_.front();
+    if (!next) return false;
+    all_.pop_front();
+    lock.unlock();
+    next();
+    return true;
+  }
 
-TEST_F(TurnsHere, OneThatHasATurnElsewhereIsNotDisturbed) {
-  std::promise<void> entered, leave;
-  auto may_leave = leave.get_future().share();
-  std::promise<std::thread::id> second;
-  all.push_back(system->spawn([&](caf::event_based_actor*) -> caf::behavior {
-    return {[&, may_leave](int number) {
-      if (number == 1) {
-        entered.set_value();
-        may_leave.wait();
-      } else {
-        second.set_value(std::this_thread::get_id());
-      }
-    }};
-  }));
-  caf::anon_send(all.back(), 1);
-  entered.get_future().wait();
-  const std::set<caf::actor_id> welcome{all.back().id()};
-  turns_here turns{*system, welcome};
-  send(all.back(), turns, 2);
-  turns.run();
-  leave.set_value();
-  EXPECT_NE(value(second), std::this_thread::get_id());
+private:
+  std::mutex guard_;
+  std::condition_variable arrived_;
+  std::deque<std::function<void()>> all_;
+};
+
+TEST_F(TurnsHere, BlockedTurnsStopNeitherTheInputNorWhatTheyHaveSent) {
+  inputs port;
+  auto threads = start_input_threads(1, "port", [&] { return port.handle_one(); });
+  std::array<std::promise<std::thread::id>, 4> entered;
+  std::promise<std::thread::id> told, handled;
+  port.add([first = blocker(entered[0], teller(told))] { caf::anon_send(first, 1); });
+  value(entered[0]);
+  value(told);
+  for (std::size_t i = 1; i < entered.size(); ++i)
+    port.add([next = blocker(entered[i], {})] { caf::anon_send(next, 1); });
+  port.add([&] { handled.set_value(std::this_thread::get_id()); });
+  value(handled);
+  end.set_value();
+  for (std::size_t i = 1; i < entered.size(); ++i)
+    value(entered[i]);
+  port.add(nullptr);
+  for (auto& one : threads)
+    one.join();
 }
 
 }  // namespace
