@@ -20,7 +20,7 @@ struct holder_state {
   lease_holder_options options;
   std::optional<lease_checks> checks;
   std::map<lease_checks::check_id, caf::typed_response_promise<leases_checked>> promises;
-  bool is_ticking = false;
+  bool is_ticking = false, is_flush_sent = false;
   counter *requests = nullptr, *failures = nullptr;
   static inline const char* name = "lease_holder";
 };
@@ -104,8 +104,12 @@ lease_holder_shell::behavior_type lease_holder(holder_pointer self, lease_holder
       [self](check_leases& request) {
         auto promise = self->make_response_promise<leases_checked>();
         self->state.promises.emplace(self->state.checks->add(std::move(request.all)), promise);
-        follow_checks(self);
+        if (!std::exchange(self->state.is_flush_sent, true)) self->send(self, caf::flush_atom_v);
         return promise;
+      },
+      [self](caf::flush_atom) {
+        self->state.is_flush_sent = false;
+        follow_checks(self);
       },
       [self](partition_id partition) { keep_renewing(self, partition); },
   };

@@ -23,7 +23,9 @@ struct lease_holder_options {
 
 using lease_holder_shell = lease_holder_actor::extend_with<lease_check_actor>::extend<
     // INTERNAL: a hit has found that nobody renews the leases of this partition.
-    caf::reacts_to<partition_id>>;
+    caf::reacts_to<partition_id>,
+    // INTERNAL: the checks that have arrived share their requests.
+    caf::reacts_to<caf::flush_atom>>;
 
 lease_holder_shell spawn_lease_holder(caf::actor_system& system, lease_holder_options options);
 

@@ -1,6 +1,8 @@
 #include "runtime/scheduling/input_threads.hpp"
 
+#include "runtime/monotonic.hpp"
 #include "runtime/scheduling/shared_queues.hpp"
+#include "runtime/scheduling/turn_meter.hpp"
 #include "runtime/scheduling/turns_here.hpp"
 #include "runtime/thread_name.hpp"
 
@@ -18,10 +20,32 @@ namespace {
 /// The spare replaces a thread that it finds in the same turns twice.
 constexpr std::chrono::milliseconds look_interval{5};
 
+/// Ready inputs are handled first, since actors work faster in batches.
+constexpr int batch_inputs_max = 64;
+
+/// Finds out whether its thread limits the node. It then leaves all turns to the workers.
+class saturation {
+public:
+  bool is_saturated() {
+    const auto now = monotonic_now();
+    if (now - looked_at_ >= window) {
+      const auto used = cpu_time_of_thread();
+      if (4 * (used - std::exchange(used_, used)) > 3 * (now - looked_at_)) until_ = now + memory;
+      looked_at_ = now;
+    }
+    return now < until_;
+  }
+
+private:
+  static constexpr std::chrono::milliseconds window{20}, memory{500};
+  decltype(monotonic_now()) looked_at_{}, until_{};
+  std::chrono::nanoseconds used_{};
+};
+
 /// A thread needs one of the pool's permits to handle input.
 class input_pool {
 public:
-  input_pool(int count, std::function<bool()> handle_one)
+  input_pool(int count, std::function<bool(bool)> handle_one)
       : handle_one_{std::move(handle_one)},
         members_(static_cast<std::size_t>(count) + 1),
         permits_{count} {}
@@ -32,13 +56,13 @@ public:
       const std::scoped_lock lock(guard_);
       replace(self, self.phase);
     }};
+    saturation load;
     while (await_permit())
       do {
-        if (handle_one_()) continue;
-        const std::scoped_lock lock(guard_);
-        has_ended_ = true;
-        changed_.notify_all();
-        return;
+        turns.pause(!has_spare_ || load.is_saturated());
+        if (!handle_one_(true)) return end();
+        for (int count = 1; count < batch_inputs_max && turns.waiting() != nullptr; ++count)
+          if (!handle_one_(false)) break;
       } while (take_turns(self, turns));
   }
 
@@ -48,6 +72,12 @@ private:
     std::atomic<job_queues*> queues = nullptr;
     std::uint64_t seen = 0;  ///< its phase at the spare's last look
   };
+
+  void end() {
+    const std::scoped_lock lock(guard_);
+    has_ended_ = true;
+    changed_.notify_all();
+  }
 
   /// Returns whether the thread still has its permit.
   bool take_turns(member& self, turns_here& turns) {
@@ -98,7 +128,7 @@ private:
     return !has_ended_;
   }
 
-  const std::function<bool()> handle_one_;
+  const std::function<bool(bool)> handle_one_;
   std::vector<member> members_;
   std::mutex guard_;  // of changing all that follows
   std::condition_variable changed_;
@@ -111,7 +141,7 @@ private:
 }  // namespace
 
 std::vector<std::thread> start_input_threads(int count, const std::string& name,
-                                             std::function<bool()> handle_one) {
+                                             std::function<bool(bool)> handle_one) {
   const auto pool = std::make_shared<input_pool>(count, std::move(handle_one));
   std::vector<std::thread> threads;
   for (std::size_t number = 0; std::cmp_less_equal(number, count); ++number)

@@ -9,10 +9,10 @@
 
 namespace dunlin::scheduling {
 
-/// At most `count` threads at a time call `handle_one`, until it returns false. One more thread is
-/// a spare, which replaces a thread whose turn takes long or blocks. While there is no spare, all
-/// turns go to the workers, so a hanging disk never stops the input.
+/// At most `count` threads at a time call `handle_one`, until it returns false although it may
+/// wait. One more thread is a spare, which replaces a thread whose turn takes long or blocks. While
+/// there is no spare, all turns go to the workers, so a hanging disk never stops the input.
 std::vector<std::thread> start_input_threads(int count, const std::string& name,
-                                             std::function<bool()> handle_one);
+                                             std::function<bool(bool may_wait)> handle_one);
 
 }  // namespace dunlin::scheduling

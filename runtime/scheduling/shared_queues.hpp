@@ -35,6 +35,8 @@ public:
 
   /// All threads that take turns without being workers share the queue with this number.
   std::size_t guests() const { return own_.size() - 1; }
+  /// It wakes nobody.
+  void push_for_guest(job one) { own_.back().jobs.push(one); }
   /// Returns null if that queue is empty.
   job take_for_guest() { return own_.back().jobs.take(); }
 

@@ -22,12 +22,6 @@ std::atomic<bool> is_metering{false};
 std::shared_mutex meters_guard;
 std::map<caf::resumable*, std::atomic<nanoseconds::rep>> all_meters;
 
-nanoseconds cpu_time_of_thread() {
-  timespec used{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return std::chrono::seconds(used.tv_sec) + nanoseconds(used.tv_nsec);
-}
-
 /// A fixed stride could always miss one of the actors that a request passes in turn.
 bool is_sampled() {
   thread_local std::minstd_rand dice(std::random_device{}());
@@ -35,6 +29,12 @@ bool is_sampled() {
 }
 
 }  // namespace
+
+nanoseconds cpu_time_of_thread() {
+  timespec used{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+  return std::chrono::seconds(used.tv_sec) + nanoseconds(used.tv_nsec);
+}
 
 nanoseconds cpu_time_of(caf::scheduled_actor& actor) {
   if (actor.getf(caf::abstract_actor::is_detached_flag)) return cpu_time_of_thread();

@@ -9,6 +9,9 @@
 
 namespace dunlin::scheduling {
 
+/// It makes a system call.
+std::chrono::nanoseconds cpu_time_of_thread();
+
 /// Estimates the CPU time of an actor since the first call, or since its start if it has a thread
 /// of its own. It must be called in a turn of the actor. The time stays zero in a simulation.
 std::chrono::nanoseconds cpu_time_of(caf::scheduled_actor& actor);

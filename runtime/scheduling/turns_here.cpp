@@ -29,10 +29,11 @@ turns_here::~turns_here() {
 
 bool turns_here::take(caf::actor_system& system, job_queues& queues, caf::resumable* job) {
   auto* here = present_turns;
-  if (here == nullptr || (here->queues_ != nullptr && here->queues_ != &queues)) return false;
+  if (here == nullptr || here->is_paused_ || (here->queues_ != nullptr && here->queues_ != &queues))
+    return false;
   here->system_ = &system;
   here->queues_ = &queues;
-  queues.push_own(queues.guests(), job);
+  queues.push_for_guest(job);
   return true;
 }
 

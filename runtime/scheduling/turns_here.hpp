@@ -11,12 +11,12 @@ namespace dunlin::scheduling {
 
 class job_queues;
 
-/// While it exists, its thread wakes no worker for the first few actors that become runnable. They
+/// While it exists, its thread wakes no worker for the actors that become runnable. They
 /// wait for run(), in a queue from which any worker that is awake may take them. It has no effect
 /// in a simulation.
 class turns_here {
 public:
-  static constexpr std::chrono::microseconds usual_budget{1000};
+  static constexpr std::chrono::microseconds usual_budget{3000};
 
   /// `on_long_turn` is called when a turn says that it will take long. It may be null.
   explicit turns_here(std::function<void()> on_long_turn = {});
@@ -26,6 +26,8 @@ public:
 
   /// Returns the queues in which actors wait for this thread, or null.
   job_queues* waiting() const { return queues_; }
+  /// While it is paused, actors go to the workers at once.
+  void pause(bool yes) { is_paused_ = yes; }
   /// The caller must hold no lock. No turn begins after the budget, and the workers take the rest.
   void run(std::chrono::microseconds budget = usual_budget);
   /// The workers take all that waits.
@@ -41,6 +43,7 @@ private:
   std::function<void()> on_long_turn_;
   caf::actor_system* system_ = nullptr;
   job_queues* queues_ = nullptr;
+  bool is_paused_ = false;
 };
 
 }  // namespace dunlin::scheduling

@@ -18,7 +18,9 @@ namespace dunlin::sockets {
 io_threads::io_threads(int threads, const char* name, starter start)
     : count_(threads), context_(threads), work_(asio::make_work_guard(context_)) {
   if (start != nullptr) {
-    threads_ = start(threads, name, [this] { return context_.run_one() > 0; });
+    threads_ = start(threads, name, [this](bool may_wait) {
+      return (may_wait ? context_.run_one() : context_.poll_one()) > 0;
+    });
     return;
   }
   for (int i = 0; i < threads; ++i)

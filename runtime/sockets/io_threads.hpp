@@ -26,9 +26,10 @@ using asio::ip::tcp;
 
 class io_threads {
 public:
-  /// Starts threads of which at most `count` at a time call `handle_one`, until that returns false.
+  /// Starts threads of which at most `count` at a time call `handle_one`. It returns false if no
+  /// handler was ready, or at the end.
   using starter = std::vector<std::thread> (*)(int count, const std::string& name,
-                                               std::function<bool()> handle_one);
+                                               std::function<bool(bool may_wait)> handle_one);
 
   /// Without a starter, the threads run nothing but handlers.
   explicit io_threads(int threads, const char* name = "sockets", starter start = nullptr);

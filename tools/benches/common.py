@@ -170,6 +170,9 @@ class Cluster:
         if self.read_lease:
             before, _, after = extra.partition("[metadata]\n")
             extra = f"{before}\n[metadata]\nread_lease = true\n{after}"
+        if nodes == 1:
+            before, _, after = extra.partition("[metadata]\n")
+            extra = f"{before}\n[objects]\nreplicas = 1\n[metadata]\nreplicas = 1\n{after}"
         lines = ["[cluster]", 'name = "bench"', 'folder = "data"', f"plain_transport = {str(plain).lower()}", extra]
         if "[balance" not in extra:  # The nodes share their processors, so relaying would only add work.
             lines += ["[balance.accept]", "fleet_floor = 1", "ceiling = 1", "[balance.rebalance]", "enabled = false"]

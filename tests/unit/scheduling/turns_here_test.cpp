@@ -130,8 +130,9 @@ public:
     all_.push_back(std::move(handler));
     arrived_.notify_all();
   }
-  bool handle_one() {
+  bool handle_one(bool may_wait) {
     std::unique_lock lock(guard_);
+    if (!may_wait && all_.empty()) return false;
     arrived_.wait(lock, [this] { return !all_.empty(); });
     const auto next = all_.front();
     if (!next) return false;
@@ -149,7 +150,8 @@ private:
 
 TEST_F(TurnsHere, BlockedTurnsStopNeitherTheInputNorWhatTheyHaveSent) {
   inputs port;
-  auto threads = start_input_threads(1, "port", [&] { return port.handle_one(); });
+  auto threads =
+      start_input_threads(1, "port", [&](bool may_wait) { return port.handle_one(may_wait); });
   std::array<std::promise<std::thread::id>, 4> entered;
   std::promise<std::thread::id> told, handled;
   port.add([first = blocker(entered[0], teller(told))] { caf::anon_send(first, 1); });

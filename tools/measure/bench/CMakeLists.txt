@@ -16,3 +16,6 @@ target_precompile_headers(dunlin-nfs REUSE_FROM dunlin_headers)
 add_executable(dunlin-readers readers_driver.cpp)
 dunlin_link(dunlin-readers dunlin::trials)
 target_precompile_headers(dunlin-readers REUSE_FROM dunlin_node_headers)
+
+add_executable(dunlin-library library_driver.cpp)
+target_link_libraries(dunlin-library PRIVATE dunlin_options dunlin::dunlin)
