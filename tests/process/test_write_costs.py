@@ -124,6 +124,7 @@ class WriteCosts(CountedCluster):
         print(f"{self.id()}: {summed:.2f} checksum passes; {received:.2f} received and {moved:.2f} moved")
         # The margin is for heads, metadata and heartbeats. One more pass or copy would add 1.
         self.assertAlmostEqual(summed, 4, delta=0.25)
+        copies_expected += 3  # Each replica gathers its batch for a direct write, which spares the kernel's copy.
         self.assertGreater(received + moved, copies_expected - 0.01, "the library has missed some calls")
         self.assertLess(received + moved, copies_expected + 0.4)
         self.assertTrue(self.s3.get_object(Bucket="data", Key="key")["Body"].read() == self.body)
@@ -142,7 +143,7 @@ class WriteCosts(CountedCluster):
         connection.request("PUT", "/data/key", framed, dict(request.headers))
         self.assertEqual(connection.getresponse().status, 200)
 
-    def test_each_node_receives_a_byte_once_and_moves_it_no_further(self):
+    def test_each_node_receives_a_byte_once_and_moves_it_only_to_its_disk(self):
         self.check(lambda: self.s3.put_object(Bucket="data", Key="key", Body=self.body), 3)
 
     def test_removing_the_frames_of_chunks_adds_one_copy(self):

@@ -74,7 +74,7 @@ private:
 
 class memory_file : public file {
 public:
-  memory_file(memory_disk& owner, std::shared_ptr<memory_content> content, bool is_direct)
+  memory_file(memory_disk& owner, std::shared_ptr<memory_content> content, bool is_direct = false)
       : disk_(owner), content_(std::move(content)), is_direct_(is_direct) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {

@@ -23,7 +23,7 @@ from .wrk import drive
 NFS_LOADS = [nfs.Load("getattr", 1, 1, 1), nfs.Load("read", 32 * KIB, 3, 1), nfs.Load("open", 128 * KIB, 6, 1),
              nfs.Load("write", 64 * KIB, 2, 1), nfs.Load("create", 512 * KIB, 5, 1)]
 BUCKETS = 300
-COMMANDS = ["status", "bucket list", "user list", "usage", "moves", "disks", "jobs", "coherence", "settings", "audit", "damage", "scrub"]
+COMMANDS = ["status", "bucket list", "user list", "moves", "disks", "jobs", "coherence", "settings", "audit", "damage", "scrub"]
 
 
 def store_of(cluster: Cluster) -> Store:
@@ -89,7 +89,9 @@ def commands() -> Iterator[dict]:
     """The limit is the program's start."""
     def milliseconds(*words: str) -> float:
         began = time.monotonic()
-        subprocess.run([DUNLIN, *words], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        done = subprocess.run([DUNLIN, *words], check=False, capture_output=True, text=True)
+        if done.returncode != 0:
+            raise RuntimeError(f"dunlin {words[0]}: {done.stderr or done.stdout}")
         return 1000 * (time.monotonic() - began)
 
     with Cluster(21000, roles=ROLES) as cluster, ThreadPoolExecutor(8) as pool:

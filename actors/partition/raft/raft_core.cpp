@@ -37,6 +37,8 @@ raft_core::raft_core(options config, std::function<std::uint64_t()> random, rest
   knows_voters_ = !from.lacks_state;
   keep_former_promise();
   reset_election_timer();
+  // A new group has no leader to wait for. One voter begins, so that the votes do not split.
+  if (is_founding() && !voters().empty() && voters().front() == config_.self) election_timeout_ = 1;
 }
 
 void raft_core::reset_election_timer() {

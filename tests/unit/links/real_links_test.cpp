@@ -109,60 +109,6 @@ TEST_F(RealLinks, CallEachOtherAndStopAtOnce) {
   EXPECT_LT(std::chrono::steady_clock::now() - before, 2s);
 }
 
-TEST_F(RealLinks, ShortTurnsAreTakenWhereANoteIsRead) {
-  node greater, smaller;
-  std::map<std::uint64_t, std::map<std::thread::id, int>> threads;  // by term, how often
-  int seen = 0;
-  start(greater, "n2", "n1", 1);
-  const auto noted = [&](partition_actor::pointer) -> partition_actor::behavior_type {
-    return {[](const v1::PartitionCommand&) { return v1::CommandReply{}; },
-            [](const v1::PartitionQuery&) { return v1::QueryReply{}; },
-            [&](const v1::RaftMessage& said) {
-              view.change([&] {
-                ++threads[said.term()][std::this_thread::get_id()];
-                ++seen;
-              });
-            },
-            [](const v1::GetReplicaStatus&) { return v1::ReplicaStatus{}; }};
-  };
-  const auto here = greater.system->spawn(noted), there = greater.system->spawn(noted);
-  greater.links->serve("partition", 2, here, {here.id()});
-  greater.links->serve("partition", 3, there);
-  start(smaller, "n1", "n2", greater.port->port());
-  ASSERT_TRUE(view.soon([&] { return smaller.links->peers().at(0).connected; }));
-  const auto tell = [&](std::uint64_t term, partition_id to, std::size_t size) {
-    v1::RaftMessage message;
-    message.set_term(term);
-    if (size > 0) message.add_entries()->set_data(std::string(size, 'x'));
-    smaller.links->tell<partition_actor>("n2", "partition", to, message);
-  };
-  // On a busy machine a worker may lose its core between the end of a handler and that of the turn.
-  auto& mailbox =
-      static_cast<caf::scheduled_actor*>(caf::actor_cast<caf::abstract_actor*>(here))->mailbox();
-  // Small ones of both roles, then one that is too large to be handled where it is read.
-  for (int round = 1; round <= 25; ++round) {
-    ASSERT_TRUE(view.soon([&] { return mailbox.blocked(); }));
-    tell(1, 2, 0);
-    tell(2, 3, 0);
-    tell(3, 2, 0);
-    ASSERT_TRUE(view.soon([&] { return seen == 3 * round; }));
-  }
-  tell(4, 2, 100'000);
-  ASSERT_TRUE(view.soon([&] { return seen == 76; }));
-  // As a rule: who has a turn elsewhere that has not quite ended, such as its first, goes on there.
-  const auto here_as_a_rule = [&](std::uint64_t term) {
-    const auto more = [](const auto& a, const auto& b) { return a.second < b.second; };
-    return std::max_element(threads[term].begin(), threads[term].end(), more)->first;
-  };
-  EXPECT_EQ(here_as_a_rule(1), here_as_a_rule(3));
-  EXPECT_EQ(threads[2].count(here_as_a_rule(1)), 0u);
-  EXPECT_EQ(threads[4].count(here_as_a_rule(1)), 0u);
-  caf::anon_send_exit(here, caf::exit_reason::user_shutdown);
-  caf::anon_send_exit(there, caf::exit_reason::user_shutdown);
-  stop(greater);
-  stop(smaller);
-}
-
 TEST_F(RealLinks, NothingOvertakesALargeOneThatIsReadElsewhere) {
   node greater, smaller;
   std::vector<std::uint64_t> terms;
@@ -176,7 +122,7 @@ TEST_F(RealLinks, NothingOvertakesALargeOneThatIsReadElsewhere) {
                 },
                 [](const v1::GetReplicaStatus&) { return v1::ReplicaStatus{}; }};
       });
-  greater.links->serve("partition", 2, noted, {noted.id()});
+  greater.links->serve("partition", 2, noted);
   start(smaller, "n1", "n2", greater.port->port());
   ASSERT_TRUE(view.soon([&] { return smaller.links->peers().at(0).connected; }));
   constexpr std::uint64_t messages = 500;

@@ -90,7 +90,7 @@ struct LeaseChecks : testing::Test {
     return results.at(check({std::move(one)}));
   }
 
-  static auto make_table(partition_id id) {
+  static std::shared_ptr<leases::lease_table> make_table(partition_id id) {
     return std::make_shared<leases::lease_table>(id, term, 1,
                                                  std::make_shared<leases::node_leases>());
   }

@@ -109,8 +109,7 @@ std::unique_ptr<light_node> light_node::start(caf::actor_system& system,
   hearing.random = &made->links_->random();
   made->subscriber_ = system.spawn(cache_subscriber, std::move(hearing));
   auto& links = made->links_->links();
-  links.serve("cache_subscriber", 1, cache_subscriber_actor(made->subscriber_),
-              {made->subscriber_.id(), made->cache_.id()});
+  links.serve("cache_subscriber", 1, cache_subscriber_actor(made->subscriber_));
   links.on_peer([subscriber = made->subscriber_](const links::peer_event& event) {
     caf::anon_send(subscriber, queue_peer{event.node, event.up});
   });

@@ -1,4 +1,5 @@
 #include "runtime/scheduling/frugal_scheduler.hpp"
+#include "runtime/scheduling/input_threads.hpp"
 #include "runtime/sockets/io_threads.hpp"
 #include "tools/measure/fanout/commands.hpp"
 #include "tools/measure/fanout/light_node.hpp"
@@ -70,7 +71,8 @@ int listen(const topology::cluster& cluster, const std::vector<node_id>& names) 
   caf::actor_system system{config};
   notebook heard;
   std::vector<std::unique_ptr<light_node>> nodes;
-  const auto threads = std::make_shared<sockets::io_threads>(1);
+  const auto threads =
+      std::make_shared<sockets::io_threads>(1, "control", scheduling::start_input_threads);
   for (const auto& name : names) {
     auto made = light_node::start(system, cluster, name, threads,
                                   [&](const std::string&, std::uint64_t tick) {

@@ -7,6 +7,7 @@
 #include "runtime/clock.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
+#include "runtime/scheduling/input_threads.hpp"
 #include "runtime/sockets/io_threads.hpp"
 #include "tools/measure/replay/report.hpp"
 #include "tools/measure/replay/virtual_run.hpp"
@@ -140,7 +141,8 @@ bool start(caf::actor_system& system, const topology::cluster& cluster, const no
   const auto records = std::make_shared<recorder>(*what);
   std::vector<running> nodes(from.clients.size());
   // One for the sockets of all: two dozen threads would take turns on a few cores.
-  const auto threads = std::make_shared<sockets::io_threads>(1);
+  const auto threads =
+      std::make_shared<sockets::io_threads>(1, "control", scheduling::start_input_threads);
   driver_options options;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (!start(system, cluster, from.clients[i], static_cast<std::uint16_t>(i), records, threads,
