@@ -52,10 +52,7 @@ public:
 
   void run(std::size_t number) {
     auto& self = members_[number];
-    turns_here turns{[&] {
-      const std::scoped_lock lock(guard_);
-      replace(self, self.phase);
-    }};
+    turns_here turns;
     saturation load;
     while (await_permit())
       do {

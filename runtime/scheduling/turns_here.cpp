@@ -17,8 +17,7 @@ thread_local turns_here* present_turns = nullptr;
 
 }  // namespace
 
-turns_here::turns_here(std::function<void()> on_long_turn)
-    : on_long_turn_{std::move(on_long_turn)} {
+turns_here::turns_here() {
   if (present_turns == nullptr && of_this_thread().queues == nullptr) present_turns = this;
 }
 
@@ -39,9 +38,7 @@ bool turns_here::take(caf::actor_system& system, job_queues& queues, caf::resuma
 
 void turns_here::on_long_turn() {
   const auto* here = present_turns;
-  if (here == nullptr || here->queues_ == nullptr) return;
-  here->queues_->share(here->queues_->guests());
-  if (here->on_long_turn_) here->on_long_turn_();
+  if (here != nullptr && here->queues_ != nullptr) here->queues_->share(here->queues_->guests());
 }
 
 void turns_here::run(std::chrono::microseconds budget) {

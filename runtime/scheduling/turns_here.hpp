@@ -5,7 +5,6 @@
 #include <caf/fwd.hpp>
 
 #include <chrono>
-#include <functional>
 
 namespace dunlin::scheduling {
 
@@ -18,8 +17,7 @@ class turns_here {
 public:
   static constexpr std::chrono::microseconds usual_budget{3000};
 
-  /// `on_long_turn` is called when a turn says that it will take long. It may be null.
-  explicit turns_here(std::function<void()> on_long_turn = {});
+  turns_here();
   turns_here(const turns_here&) = delete;
   turns_here& operator=(const turns_here&) = delete;
   ~turns_here();
@@ -40,7 +38,6 @@ public:
   static void on_long_turn();
 
 private:
-  std::function<void()> on_long_turn_;
   caf::actor_system* system_ = nullptr;
   job_queues* queues_ = nullptr;
   bool is_paused_ = false;
