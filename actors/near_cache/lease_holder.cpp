@@ -86,10 +86,10 @@ void follow_checks(holder_pointer self) {
 lease_holder_shell::behavior_type lease_holder(holder_pointer self, lease_holder_options options) {
   auto& state = self->state;
   state.checks.emplace(options.board);
-  state.requests = &options.counts->counter("dunlin_cache_confirmations_total",
+  state.requests = &options.counts->counter("dunlin_lease_confirmations_total",
                                             "Requests to other nodes that confirm leased items");
   state.failures = &options.counts->counter(
-      "dunlin_cache_confirmations_failed_total",
+      "dunlin_lease_confirmations_failed_total",
       "Reads of leased items that asked the leader, because of a change or a silent node");
   state.options = std::move(options);
   return {

@@ -89,9 +89,9 @@ public:
   /// A sync of one of the files has failed. What it was to write may be lost although later syncs
   /// succeed, on other connections too: no sync of this database says anything any more.
   std::atomic<bool> sync_failed{false};
-  /// The last write of a checkpoint has failed, which SQLite cannot be told. It takes those pages
-  /// for moved, so nothing may be read or written until the log has been recovered.
-  std::atomic<bool> has_lost_pages{false};
+  /// Why the last write of a checkpoint has failed, which SQLite cannot be told. It takes those
+  /// pages for moved, so nothing may be read or written until the log has been recovered.
+  std::atomic<std::optional<ec>> lost_pages{};
 
   // ---- between the owner and what works in the background ----
 

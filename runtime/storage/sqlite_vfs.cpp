@@ -121,8 +121,8 @@ struct vfs_calls {
   }
 
   static int read(sqlite3_file* handle, void* target, int size, sqlite3_int64 offset) {
-    if (shared(handle).has_lost_pages)
-      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_READ);
+    if (const auto why = shared(handle).lost_pages.load())
+      return of(handle).owner->fail(*why, SQLITE_IOERR_READ);
     auto* bytes = static_cast<char*>(target);
     const auto wanted = static_cast<std::size_t>(size);
     if (is_page(of(handle), wanted))
@@ -139,8 +139,8 @@ struct vfs_calls {
   }
 
   static int write(sqlite3_file* handle, const void* data, int size, sqlite3_int64 offset) {
-    if (shared(handle).has_lost_pages)
-      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_WRITE);
+    if (const auto why = shared(handle).lost_pages.load())
+      return of(handle).owner->fail(*why, SQLITE_IOERR_WRITE);
     const std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
     const auto written = write_stamped(of(handle), bytes, static_cast<std::uint64_t>(offset));
     if (!written) return of(handle).owner->fail(written.error(), SQLITE_IOERR_WRITE);
@@ -154,7 +154,7 @@ struct vfs_calls {
 
   static result<void> sync_bytes(vfs_file& of) {
     auto& failed = of.owner->shared_->sync_failed;
-    if (failed) return ec::io_error;
+    if (failed) return of.owner->shared_->lost_pages.load().value_or(ec::io_error);
     if (auto& checkpoint = of.owner->checkpoint_)
       if (auto flushed = checkpoint->flush(); !flushed) return flushed;
     auto synced = of.bytes->sync();
@@ -163,8 +163,8 @@ struct vfs_calls {
   }
 
   static int truncate(sqlite3_file* handle, sqlite3_int64 size) {
-    if (shared(handle).has_lost_pages)
-      return of(handle).owner->fail(ec::io_error, SQLITE_IOERR_TRUNCATE);
+    if (const auto why = shared(handle).lost_pages.load())
+      return of(handle).owner->fail(*why, SQLITE_IOERR_TRUNCATE);
     const auto cut = of(handle).bytes->truncate(static_cast<std::uint64_t>(size));
     if (!cut) return of(handle).owner->fail(cut.error(), SQLITE_IOERR_TRUNCATE);
     return SQLITE_OK;
@@ -243,8 +243,12 @@ struct vfs_calls {
     if (what == SQLITE_FCNTL_CKPT_START && of(handle).has_stamps && has_room_for_log(owner))
       owner.checkpoint_.emplace(*of(handle).bytes);
     if (what == SQLITE_FCNTL_CKPT_DONE && owner.checkpoint_) {
-      if (!owner.checkpoint_->flush())
-        owner.shared_->has_lost_pages = owner.shared_->sync_failed = true;
+      if (const auto flushed = owner.checkpoint_->flush(); !flushed) {
+        // Room would not mend this.
+        owner.shared_->lost_pages =
+            flushed.error() == ec::disk_full ? ec::io_error : flushed.error();
+        owner.shared_->sync_failed = true;
+      }
       owner.checkpoint_.reset();
     }
     return SQLITE_NOTFOUND;

@@ -54,7 +54,9 @@ TEST(RestingPartitions, CostAFewBytesEachAndWakeOneByOne) {
   EXPECT_EQ(resting_replicas(cluster), 3 * 60U);
   cluster.time().run_for(5s);
   ASSERT_TRUE(all_come_to_rest(cluster));
-  EXPECT_EQ(world.call("n3", "GET", "/birds/dunlin"), 200);
+  // Only the leader's own node needs a round of heartbeats for a read.
+  for (const auto* node : {"n1", "n2", "n3"})
+    EXPECT_EQ(world.call(node, "GET", "/birds/dunlin"), 200);
   EXPECT_EQ(resting_replicas(cluster), 3 * 60U);
 }
 

@@ -96,6 +96,8 @@ std::chrono::nanoseconds time_of_write_after_holder_died(const std::string& meta
   start_with_bucket(cluster);
   const auto leader = cluster.leader_of(1);
   const node_id holder = leader == "n1" ? "n2" : "n1";
+  // The frozen node may lead the root partition, so the writer's rights must be cached.
+  EXPECT_EQ(cluster.call(leader, "PUT", "/work/other").status, 200);
   write_and_poll(cluster, holder);
   cluster.freeze(holder);
   const auto began = cluster.time().now();
@@ -120,7 +122,7 @@ TEST(FrozenNode, DelaysTheLeadersOwnReadsOnlyUntilAnotherVoterIsAsked) {
     for (int done = 0; done < 5; ++done)
       EXPECT_EQ(cluster.call(leader, "GET", "/work/owner").body, "old");
     EXPECT_LT(cluster.time().now() - began, 90ms);
-    EXPECT_EQ(cluster.counted(leader, "dunlin_cache_confirmations_failed_total"), 0);
+    EXPECT_EQ(cluster.counted(leader, "dunlin_lease_confirmations_failed_total"), 0);
   }
 }
 
@@ -129,7 +131,7 @@ TEST(ConfirmedReads, ThatWaitTogetherShareOneRequestAndAskNoReplica) {
   start_with_bucket(cluster);
   for (const auto* node : {"n1", "n2", "n3"}) {
     write_and_poll(cluster, node);
-    const auto requests = [&] { return cluster.counted(node, "dunlin_cache_confirmations_total"); };
+    const auto requests = [&] { return cluster.counted(node, "dunlin_lease_confirmations_total"); };
     const auto before = requests();
     const auto lent = reached_places()["lease.lent"];
     int served = 0;
@@ -148,9 +150,7 @@ TEST(Announcements, AThousandPutsInASecondCauseFewCallsToQueues) {
   start_with_bucket(cluster);
   cluster.time().run_for(1s);
   const auto leader = cluster.leader_of(1);
-  const auto counted = [&](const char* name) {
-    return cluster.counted(leader, name, {{"partition", "1"}});
-  };
+  const auto counted = [&](const char* name) { return cluster.counted(leader, name); };
   const auto calls = counted("dunlin_announcer_messages_total");
   const auto rows = counted("dunlin_announcer_announced_total");
   for (int sent = 0; sent < 1000; ++sent) {

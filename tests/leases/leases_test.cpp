@@ -98,7 +98,7 @@ TEST(ConfirmedReads, ACutOffHolderServesNothingOld) {
   for (const auto kind : {quiet_kind::object, quiet_kind::attributes, quiet_kind::contents,
                           quiet_kind::name, quiet_kind::download, quiet_kind::path})
     expect_linearizable(lease_scene::holder_cut_off, {.kind = kind, .by_clock = false},
-                        {"lease.confirmed", "lease.not_confirmed"});
+                        {"lease.confirmed", "lease.recalled_by_confirmation"});
 }
 
 TEST(ConfirmedReads, StayLinearizableWhileLeadersVotersAndKeysMove) {

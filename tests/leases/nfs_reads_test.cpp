@@ -1,5 +1,6 @@
 // NFS reads that an access node answers from leased items.
 #include "runtime/files/lease_pacer.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/files/cluster_fixture.hpp"
 
 #include <algorithm>
@@ -355,17 +356,18 @@ TEST_F(NfsReads, MinorZeroReadsFromALeaseUntilItsOpenIsClosed) {
   EXPECT_EQ(run(status_of(old.call_without_session(read))), files::ERR_BAD_STATEID);
 }
 
-class NfsReadsWithoutLeases : public NfsReads {
+class ConfirmedNfsReads : public NfsReads {
 protected:
-  NfsReadsWithoutLeases() : NfsReads("") {}
+  ConfirmedNfsReads() : NfsReads("") {}
 };
 
-TEST_F(NfsReadsWithoutLeases, EachReadAsksTheLeaderAndFewPassTheCache) {
+TEST_F(ConfirmedNfsReads, EachReadNeedsOneConfirmationAndNoQuery) {
   const auto reads = [&] { EXPECT_EQ(read(file), "old"); };
   settle(reads);
-  count_cache_answers();
-  EXPECT_GE(traffic_with(10, reads).queries, 200);
-  EXPECT_LE(cache_answers, 5);
+  const auto& confirmed = reached_at<"lease.confirmed">::place;
+  const auto before = confirmed.times();
+  EXPECT_EQ(traffic_with(10, reads).queries, 0);
+  EXPECT_EQ(confirmed.times(), before + 200);
 }
 
 TEST(LeasePacer, AsksForAnItemOncePerIntervalUntilItIsLent) {

@@ -1,5 +1,6 @@
 // S3 reads from leased items. All reads go through a2, which leads nothing, and all changes through
 // a1.
+#include "runtime/observe/reached.hpp"
 #include "tests/files/cluster_fixture.hpp"
 
 namespace dunlin::testkit {
@@ -285,18 +286,21 @@ TEST_F(LeasedPaths, ABoundedCacheMakesNoReadStale) {
   EXPECT_EQ(read(deep).status, 404);
 }
 
-class UnleasedPaths : public LeasedS3 {
+class ConfirmedPaths : public LeasedS3 {
 protected:
-  UnleasedPaths() : LeasedS3("") {}
+  ConfirmedPaths() : LeasedS3("") {}
 };
 
-TEST_F(UnleasedPaths, EachReadAsksAsOftenAsWithoutTheCache) {
+TEST_F(ConfirmedPaths, OneConfirmationCoversAllPartitionsOfAPath) {
   split_at(128);
   make_tree();
   cluster.time().run_for(3s);
   ASSERT_EQ(read(deep).body, "first");
+  const auto& confirmed = reached_at<"lease.confirmed">::place;
+  const auto before = confirmed.times();
   for (int done = 0; done < 5; ++done)
-    EXPECT_EQ(queries_of([&] { EXPECT_EQ(read(deep).body, "first"); }), 5);
+    EXPECT_EQ(queries_of([&] { EXPECT_EQ(read(deep).body, "first"); }), 0);
+  EXPECT_EQ(confirmed.times(), before + 5);
 }
 
 TEST_F(LeasedS3, AnEncryptedFileIsReadWithoutAMessage) {

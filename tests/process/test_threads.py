@@ -27,7 +27,7 @@ class ManyThreads(unittest.TestCase):
 
     def test_the_pools_follow_the_processors_and_no_gateway_runs_most_of_a_session(self):
         names = [name.partition("#")[0] for name in thread_seconds(self.cluster.pid("n1"))]
-        for kind, count in ("worker", 32), ("s3", 16), ("nfs", 16), ("control", 8), ("clock", 8):
+        for kind, count in ("worker", 32), ("s3", 16 + 1), ("nfs", 16 + 1), ("control", 8 + 1), ("clock", 8):  # with a spare
             self.assertEqual(sum(name.startswith(kind + " ") for name in names), count, names)
         self.assertIn("log writer", names)
 

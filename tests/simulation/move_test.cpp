@@ -208,7 +208,9 @@ TEST_F(OwnBalancers, BelowTheFirstThresholdAClientStaysThoughPeersHaveLessToDo) 
 
 TEST_F(OwnBalancers, ASmallDifferenceInLoadIsWorthNeitherARelayNorAMove) {
   start_own(quick + "target = \"oldest\"\n");
-  for (const auto& levels : {std::vector{0.4, 0.1, 0.1}, std::vector{0.7, 0.5, 0.5}}) {
+  // The peers' load rises first, since measured loads lag, and would differ by more for a moment.
+  for (const auto& levels :
+       {std::vector{0.4, 0.1, 0.1}, std::vector{0.4, 0.5, 0.5}, std::vector{0.7, 0.5, 0.5}}) {
     load(levels);
     pass(3s);
     const auto one = client();

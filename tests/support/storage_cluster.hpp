@@ -162,7 +162,7 @@ public:
   /// Flips the last bit of the newest extent of a node.
   void damage_last_page(const node_id& name) {
     auto& bytes = at(name).disk.files().rbegin()->second->now;
-    bytes.back() = static_cast<char>(bytes.back() ^ 1);
+    bytes.at(bytes.find_last_not_of('\0')) ^= 1;  // Zeros fill the last block.
   }
 
 private:

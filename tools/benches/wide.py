@@ -48,7 +48,7 @@ def beside_minio(nodes: int) -> Iterator[dict]:
             store.prepare()
         for load in LOADS:
             rounds = [[take_round(*one, load, range(at, load.operations, ROUNDS)) for one in stores] for at in range(ROUNDS)]
-            (wall, used), (peer_wall, peer_used) = (map(statistics.median, zip(*own)) for own in zip(*rounds))
+            (wall, used), (peer_wall, peer_used) = ([float(statistics.median(one)) for one in zip(*own)] for own in zip(*rounds))
             yield figure(f"{nodes} node{'s' * (nodes > 1)}: {load.name}", peer_wall / wall, "x",
                          conditions=f"{wall:.2f} and {peer_wall:.2f} ms; CPU {used:.2f} and {peer_used:.2f} ms, ratio {peer_used / used:.2f}")
 
@@ -79,7 +79,7 @@ def watches() -> Iterator[dict]:
         with contextlib.ExitStack() as stack:
             cluster = watch.cluster_with_bucket(stack, 24600)
             ours = watch.time_until_all_know(watch.DunlinConnection(cluster, 0), [watch.DunlinConnection(cluster, at + 1) for at in range(count)])
-        with Etcd(24700) as etcd:
+        with Etcd(24700):
             theirs = watch.time_until_all_know(watch.EtcdConnection(24700), [watch.EtcdConnection(24700 + (at + 1) % 3) for at in range(count)])
         took, peer = statistics.median(ours), statistics.median(theirs)
         yield figure(f"watch: until {count} know of a write, beside etcd", peer / took, "x", conditions=f"{took:.2f} and {peer:.2f} ms")

@@ -118,11 +118,14 @@ private:
       const auto all = co_await at_.query(is_.giver(), of_all);
       if (!all) throw jobs::failure{fmt::format("partition {} is not known here", is_.giver())};
       auto left_out = rows_left_out(page, *all);
-      if (disputed) std::erase_if(left_out, [&](auto& row) { return !disputed->contains(row); });
-      if (left_out.empty()) co_return page;
-      disputed = std::move(left_out);
+      if (left_out && disputed)
+        std::erase_if(*left_out, [&](auto& row) { return !disputed->contains(row); });
+      if (left_out && left_out->empty()) co_return page;
+      if (left_out) disputed = std::move(left_out);
       co_await at_.work.sleep(pause);
     }
+    if (!disputed)
+      throw jobs::failure{fmt::format("most replicas of partition {} give no rows", is_.giver())};
     log::warn("steward.rows_disputed", {{"giver", is_.giver()}, {"rows", disputed->size()}});
     throw jobs::failure{
         fmt::format("the leader of partition {} lacks rows that most replicas hold", is_.giver())};

@@ -11,7 +11,11 @@ static std::string without_body(v1::RangePage::Row row) {
   return row.SerializeAsString();
 }
 
-std::set<std::string> rows_left_out(const v1::RangePage& page, const v1::QueryReply& all) {
+std::optional<std::set<std::string>> rows_left_out(const v1::RangePage& page,
+                                                   const v1::QueryReply& all) {
+  const auto pages = static_cast<std::uint32_t>(std::ranges::count_if(
+      all.answers(), [](const auto& one) { return one.status() == v1::CommandReply::OK; }));
+  if (2 * pages <= all.replicas()) return std::nullopt;
   const auto* last = page.more() && !page.rows().empty() ? &*page.rows().rbegin() : nullptr;
   std::map<std::string, std::uint32_t> votes;
   for (const auto& answer : all.answers()) {
@@ -27,7 +31,7 @@ std::set<std::string> rows_left_out(const v1::RangePage& page, const v1::QueryRe
     votes.erase(without_body(row));
   std::set<std::string> left_out;
   for (const auto& [row, count] : votes)
-    if (2 * count > all.replicas()) left_out.insert(row);
+    if (2 * (count + all.replicas() - pages) > all.replicas()) left_out.insert(row);
   return left_out;
 }
 

@@ -37,7 +37,8 @@ result<void> log::parts::add_pieces(group_id id, const entry& one) {
   if (tail_file().format != format_with_pieces)
     if (auto rolled = roll(); !rolled) return rolled;
   const auto bytes = bytes_of(one);
-  const auto pieces = (bytes.size() + payload_max() - 1) / payload_max();
+  const auto pieces =
+      static_cast<std::uint16_t>((bytes.size() + payload_max() - 1) / payload_max());
   for (std::uint16_t number = 0; number < pieces; ++number) {
     const auto at = add({.group = id,
                          .term = one.term,
@@ -46,7 +47,7 @@ result<void> log::parts::add_pieces(group_id id, const entry& one) {
                          .detail = one.kind,
                          .payload = bytes.substr(number * payload_max(), payload_max()),
                          .piece = number,
-                         .pieces = static_cast<std::uint16_t>(pieces)});
+                         .pieces = pieces});
     if (!at) return at.error();
     if (number == 0)
       index.add_entry(id, one.index, {one.term, *at});

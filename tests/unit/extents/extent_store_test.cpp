@@ -144,8 +144,8 @@ TEST_F(ExtentStore, IgnoresTheTornLastPageAndLeavesItWhereItIs) {
 TEST_F(ExtentStore, FindsPagesBehindATornOne) {
   ASSERT_TRUE(write(1, "whole"));
   ASSERT_TRUE(store->append(page(2, bytes_of(100'000))));
-  const auto torn = extent(1).size() - 10'000;
   ASSERT_TRUE(write(3, "behind"));
+  const auto torn = extent(1).size() - 20'000;
   extent(1)[torn] ^= 1;
   *rows = {};
   restart();
@@ -197,7 +197,7 @@ TEST_F(ExtentStore, NeverTakesAnObjectsBytesForAPage) {
 TEST_F(ExtentStore, ToldOfAFlippedBitOnlyWhenTheRangeHasIt) {
   const auto bytes = bytes_of(300'000);
   ASSERT_TRUE(write(1, bytes));
-  extent(1)[extent(1).size() - 1000] ^= 1;  // in the last block
+  extent(1)[extent(1).size() - step_bytes - 1000] ^= 1;  // in the last block
   EXPECT_EQ(read(1, 0, 65536), bytes.substr(0, 65536));
   EXPECT_EQ(read(1), "error: damaged");
   EXPECT_EQ(store->status().damaged_total, 1u);

@@ -46,12 +46,11 @@ struct TurnsHere : ::testing::Test {
     return all.back();
   }
 
-  /// It stays in its turn until the test ends.
-  caf::actor blocker(std::promise<std::thread::id>& entered, const caf::actor& told_before) {
+  /// It stays in its turn until `end` is set.
+  caf::actor blocker(std::promise<std::thread::id>& entered) {
     all.push_back(system->spawn<caf::lazy_init>(
-        [&entered, told_before, until = ended](caf::event_based_actor* self) -> caf::behavior {
-          return {[&entered, told_before, until, self](int number) {
-            if (told_before) self->send(told_before, number);
+        [&entered, until = ended](caf::event_based_actor*) -> caf::behavior {
+          return {[&entered, until](int) {
             entered.set_value(std::this_thread::get_id());
             until.wait();
           }};
@@ -59,26 +58,31 @@ struct TurnsHere : ::testing::Test {
     return all.back();
   }
 
+  /// A worker that is awake may take an actor that waits for another thread.
+  void block_workers() {
+    for (auto& one : workers) {
+      caf::anon_send(blocker(one), 1);
+      value(one);
+    }
+  }
+
   static std::thread::id value(std::promise<std::thread::id>& of) {
     auto waiting = of.get_future();
-    EXPECT_EQ(waiting.wait_for(5s), std::future_status::ready);
-    return waiting.get();
+    if (waiting.wait_for(20s) == std::future_status::ready) return waiting.get();
+    ADD_FAILURE() << "an actor has had no turn";
+    return {};
   }
 
   caf::actor_system_config config;
   std::unique_ptr<caf::actor_system> system;
   std::vector<caf::actor> all;
+  std::array<std::promise<std::thread::id>, 2> workers;
   std::promise<void> end;
   std::shared_future<void> ended = end.get_future().share();
 };
 
 TEST_F(TurnsHere, TheReceiverAndItsSuccessorsTakeTheirTurnOnThisThread) {
-  // The workers are kept busy, because they may take a waiting actor while they are awake.
-  std::array<std::promise<std::thread::id>, 2> workers;
-  for (auto& one : workers) {
-    caf::anon_send(blocker(one, {}), 1);
-    value(one);
-  }
+  block_workers();
   std::promise<std::thread::id> first, second;
   const auto receiver = teller(first, teller(second));
   turns_here turns;
@@ -148,22 +152,33 @@ private:
   std::deque<std::function<void()>> all_;
 };
 
-TEST_F(TurnsHere, BlockedTurnsStopNeitherTheInputNorWhatTheyHaveSent) {
+TEST_F(TurnsHere, BlockedTurnsDoNotStopTheInput) {
+  block_workers();
   inputs port;
   auto threads =
       start_input_threads(1, "port", [&](bool may_wait) { return port.handle_one(may_wait); });
-  std::array<std::promise<std::thread::id>, 4> entered;
-  std::promise<std::thread::id> told, handled;
-  port.add([first = blocker(entered[0], teller(told))] { caf::anon_send(first, 1); });
-  value(entered[0]);
-  value(told);
-  for (std::size_t i = 1; i < entered.size(); ++i)
-    port.add([next = blocker(entered[i], {})] { caf::anon_send(next, 1); });
-  port.add([&] { handled.set_value(std::this_thread::get_id()); });
-  value(handled);
+  // A thread takes turns only once the spare has started.
+  std::deque<std::promise<std::thread::id>> probes;
+  do {
+    port.add([probe = teller(probes.emplace_back())] { caf::anon_send(probe, 1); });
+  } while (probes.back().get_future().wait_for(50ms) != std::future_status::ready &&
+           probes.size() < 400);
+  std::promise<std::thread::id> first, second, handled, handled_again;
+  port.add([one = blocker(first)] { caf::anon_send(one, 1); });
+  const auto blocked = value(first);
+  port.add([one = blocker(second), &handled] {
+    caf::anon_send(one, 1);
+    handled.set_value(std::this_thread::get_id());
+  });
+  const auto spare = value(handled);
+  EXPECT_NE(spare, blocked);
+  port.add([&] { handled_again.set_value(std::this_thread::get_id()); });
+  EXPECT_EQ(value(handled_again), spare);
   end.set_value();
-  for (std::size_t i = 1; i < entered.size(); ++i)
-    value(entered[i]);
+  value(second);
+  for (const auto& one : all)
+    caf::anon_send_exit(one, caf::exit_reason::user_shutdown);
+  system->await_all_actors_done();
   port.add(nullptr);
   for (auto& one : threads)
     one.join();

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,8 +33,9 @@ TEST_F(CheckpointIo, MovesRunsOfPagesInFewCalls) {
   fill('b');
   const auto before = storage.counted();
   store->background()->checkpoint();
-  EXPECT_LT(storage.counted().reads - before.reads, 30U);
-  EXPECT_LT(storage.counted().writes - before.writes, 30U);
+  constexpr std::uint64_t pages = rows * 8;
+  EXPECT_LT(storage.counted().reads - before.reads, pages / 4);
+  EXPECT_LT(storage.counted().writes - before.writes, pages / 4);
   EXPECT_EQ(store->get(table::objects, "7"), value('b'));
 }
 
