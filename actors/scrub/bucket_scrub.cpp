@@ -11,8 +11,9 @@ namespace dunlin::damage {
 
 static constexpr std::chrono::milliseconds scrub_turn{2000}, scrub_page_pause{10};
 static constexpr std::size_t checks_at_once = 4;
-/// Small buckets share a pause. Each bucket and each object counts as a step.
-static constexpr std::uint64_t steps_per_pause = 100;
+/// Short pages share a pause.
+static constexpr std::chrono::milliseconds work_per_pause{5};
+static constexpr int pages_per_pause = 50;
 static constexpr int intervals_until_takeover = 6, intervals_until_retry = 3;
 
 task<void> bucket_scrubber::run_round(jobs::progress& run) {
@@ -77,17 +78,17 @@ task<void> bucket_scrubber::take_turn(Scrub scrub, const jobs::progress& run) {
                                          [](const auto& one) { return one.record.name(); });
   if (bucket == buckets.all.end() || bucket->record.name() != progress.bucket())
     progress.clear_cursor();
-  std::uint64_t unpaused = 0;
+  int unpaused = 0;
+  auto pause_at = at_.work.now() + work_per_pause;
   for (const auto end = at_.work.now() + scrub_turn;
        bucket != buckets.all.end() && at_.work.now() < end;) {
-    const auto checked_before = progress.objects();
     co_await check_page(checker, *bucket, buckets.examined, progress, run);
     if (!progress.has_cursor()) ++bucket;
-    unpaused += 1 + progress.objects() - checked_before;
-    if (!progress.has_cursor() && unpaused < steps_per_pause) continue;
-    unpaused = 0;
+    if (++unpaused < pages_per_pause && at_.work.now() < pause_at) continue;
     auto pausing = at_.work.sleep(scrub_page_pause);
     co_await pausing;
+    unpaused = 0;
+    pause_at = at_.work.now() + work_per_pause;
   }
   progress.set_done(bucket == buckets.all.end());
   progress.set_bucket(progress.done() ? "" : bucket->record.name());

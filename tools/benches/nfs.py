@@ -43,8 +43,10 @@ def dunlin(*options: str, base_port: int = BASE_PORT, binary: str | None = None)
     for node, port in enumerate(ports_of(cluster), 1):
         file.write_text(file.read_text().replace(f'name = "n{node}"', f'name = "n{node}"\nnfs = "127.0.0.1:{port}"'))
     with cluster:
-        subprocess.run([cluster.binary, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1", "--high-ports", *options],
-                       check=True, stdout=subprocess.DEVNULL)
+        create = [cluster.binary, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1", *options]
+        if b"--high-ports" in subprocess.check_output([*create, "--help"]):  # An earlier program accepts all ports.
+            create.append("--high-ports")
+        subprocess.run(create, check=True, stdout=subprocess.DEVNULL)
         yield cluster
 
 
