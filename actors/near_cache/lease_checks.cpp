@@ -24,7 +24,7 @@ bool is_quorum(const v1::RaftConfiguration& of, Agrees agrees) {
 lease_checks::check_id lease_checks::add(leases all) {
   const auto id = ++last_check_;
   auto& check = checks_.emplace_hint(checks_.end(), id, open_check{std::move(all)})->second;
-  const auto is_early = planted<"confirmation_asked_too_early">() && last_request_ > 0;
+  const auto is_early = planted<"confirmation_asked_too_early">() && needs_ticks();
   for (const auto& lease : check.all) {
     auto& waiting = groups_[lease->partition()].waiting;
     if (!waiting.empty() && waiting.back().check == id) continue;

@@ -276,11 +276,12 @@ void delay_confirmation(lease_stage& stage) {
   cluster.network().heal_all();
 }
 
-// The confirmation of another item brings the recall.
+// The confirmation of another item brings the recall. A cache update would also keep the item out.
 void overtake_grant_by_confirmation(lease_stage& stage) {
   auto& cluster = stage.cluster;
   const auto other = stage.items.add_object("/work/other");
   stage.wait_until_quiet();
+  cluster.lose_cache_updates(stage.holder, 0.999999);
   for (auto round = 0; round < 3; ++round) {
     stage.items.read(other, stage.holder);
     delay_grant(stage);
@@ -292,6 +293,7 @@ void overtake_grant_by_confirmation(lease_stage& stage) {
     cluster.time().run_for(10ms);
     stage.change();
   }
+  cluster.lose_cache_updates(stage.holder, 0);
   stage.lend();
 }
 
