@@ -215,9 +215,9 @@ std::shared_ptr<const lease_board::lease> lease_board::take(const v1::LeaseGrant
   const auto partition = grant.recalls().partition();
   auto& from = lender_of(partition);
   if (!take_recalls(from, grant.recalls())) return nullptr;
-  if (grant.recalls().count() < from.recalls && !planted<"overtaken_grant_used">()) {
+  if (grant.recalls().count() < from.recalls) {
     DUNLIN_REACHED("lease.grant_overtaken");
-    return nullptr;
+    if (!planted<"overtaken_grant_used">()) return nullptr;
   }
   from.confirmer = grant.lender();
   from.current->can_be_confirmed = !from.confirmer.empty();

@@ -287,10 +287,13 @@ void overtake_grant_by_confirmation(lease_stage& stage) {
     delay_grant(stage);
     change_without_reads(stage);
     stage.items.read(other, stage.holder);
-    cluster.time().run_for(5ms);
-    await_grant(stage);
+    // The read that waits behind the grant fetches the item again, which leaves one round trip.
+    const auto& overtaken = reached_at<"lease.grant_overtaken">::place;
+    const auto before = overtaken.times();
+    cluster.time().driver().run_until([&] { return overtaken.times() > before; }, grant_delay_max,
+                                      50us);
     stage.items.read(stage.item, stage.holder);
-    cluster.time().run_for(10ms);
+    await_grant(stage);
     stage.change();
   }
   cluster.lose_cache_updates(stage.holder, 0);
