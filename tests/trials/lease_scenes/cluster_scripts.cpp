@@ -281,7 +281,7 @@ void overtake_grant_by_confirmation(lease_stage& stage) {
   auto& cluster = stage.cluster;
   const auto other = stage.items.add_object("/work/other");
   stage.wait_until_quiet();
-  cluster.lose_cache_updates(stage.holder, 0.999999);
+  cluster.lose_cache_updates("q1", 0.999999);
   for (auto round = 0; round < 3; ++round) {
     stage.items.read(other, stage.holder);
     delay_grant(stage);
@@ -296,7 +296,7 @@ void overtake_grant_by_confirmation(lease_stage& stage) {
     await_grant(stage);
     stage.change();
   }
-  cluster.lose_cache_updates(stage.holder, 0);
+  cluster.lose_cache_updates("q1", 0);
   stage.lend();
 }
 
