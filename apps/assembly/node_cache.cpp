@@ -269,7 +269,7 @@ static void start_leases(const node_state& node, cache_part& made) {
     cluster_io::lease_board::watcher on_hit;
     if (const auto& watch = of.options.watch_caches)
       on_hit = [watch, service, type](std::string_view key, const cache_answer& answer) {
-        watch(service, std::string(type), cache_served{std::string(key), answer});
+        watch(service, std::string(type), cache_served{std::string(key), answer, answer.age});
       };
     made.leases->add_type(type, std::move(on_hit));
   }

@@ -62,21 +62,26 @@ coro::async<bool> actor_client::confirm(std::vector<leased_item> items) {
   check_leases open;
   for (const auto& one : items)
     if (!one.answer.lease->holds()) open.all.push_back(one.answer.lease);
-  return coro::async<bool>{[this, open = std::move(open),
-                            items = std::move(items)](auto done) mutable {
-    const call_name name{hop::kind::cache, items.empty() ? "" : items.front().type};
-    auto conclude = [board = with_->leases, items = std::move(items), done](result<bool> current) {
-      const auto is_served = current && *current;
-      for (const auto& one : items)
-        if (is_served && !one.answer.confirmed) board->count_hit(one);
-      done(is_served);
-    };
-    if (open.all.empty()) return conclude(true);
-    call<bool, leases_checked>(
-        with_->lease_holder, with_->cache_timeout, std::move(open),
-        [](leases_checked checked) { return checked.are_current; }, name)
-        .then(std::move(conclude));
-  }};
+  return coro::async<bool>{
+      [this, open = std::move(open), items = std::move(items)](auto done) mutable {
+        const call_name name{hop::kind::cache, items.empty() ? "" : items.front().type};
+        auto conclude = [this, asked = hop_time(actor_), items = std::move(items),
+                         done](result<bool> current) mutable {
+          const auto is_served = current && *current;
+          for (auto& one : items) {
+            if (!is_served || one.answer.confirmed) continue;
+            // A confirmation proves the item current when it was asked for, not when it arrives.
+            one.answer.age = std::chrono::ceil<std::chrono::milliseconds>(hop_time(actor_) - asked);
+            with_->leases->count_hit(one);
+          }
+          done(is_served);
+        };
+        if (open.all.empty()) return conclude(true);
+        call<bool, leases_checked>(
+            with_->lease_holder, with_->cache_timeout, std::move(open),
+            [](leases_checked checked) { return checked.are_current; }, name)
+            .then(std::move(conclude));
+      }};
 }
 
 answer<cache_answer> actor_client::look_up(std::string_view type, std::string key, bool confirmed) {
