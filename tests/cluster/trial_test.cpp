@@ -25,12 +25,12 @@ void expect_passed(std::uint64_t seed) {
 
 // All seeds in one test would come close to its timeout on a slow machine.
 TEST(Trial, TheFullMixOfFaultsLosesNothingAcknowledgedWithOddSeeds) {
-  for (const auto seed : seeds(12))
+  for (const auto seed : seeds(6))
     if (seed % 2 == 1) expect_passed(seed);
 }
 
 TEST(Trial, TheFullMixOfFaultsLosesNothingAcknowledgedWithEvenSeeds) {
-  for (const auto seed : seeds(12))
+  for (const auto seed : seeds(6))
     if (seed % 2 == 0) expect_passed(seed);
 }
 

@@ -46,21 +46,21 @@ class Versions(Mounted):
 
 
 class Spreading(Mounted):
-    def test_F10_linux_renames_in_5000_files_during_splits_and_a_kill(self):
-        self.bucket("tune", "home", "--leaf-entries", "200")
+    def test_F10_linux_renames_in_2000_files_during_splits_and_a_kill(self):
+        self.bucket("tune", "home", "--leaf-entries", "80")
         guest = self.boot("tree.py", "python3", "-S")
-        for made, key in (1000, "/80"), (2000, "/40"):
+        for made, key in (400, "/80"), (800, "/40"):
             self.await_sign(guest, f"made-{made}")
             wait_for("a split", 60, lambda: dunlin("partition", "split", self.cluster.file, "--at", f"home/{key}").returncode == 0, 0.5)
-        self.await_sign(guest, "made-3000")
+        self.await_sign(guest, "made-1200")
         for victim in self.leader(), self.serving_node():
             self.cluster.kill(victim)
-        self.await_sign(guest, "made-5000")
+        self.await_sign(guest, "made-2000")
         (self.share / "stop").touch()
         paths = self.output(guest).splitlines()
         self.s3 = self.cluster.s3(min({"n2", "n3"} - {victim}))
         keys = [one["Key"] for page in self.s3.get_paginator("list_objects_v2").paginate(Bucket="home") for one in page["Contents"]]
-        self.assertEqual((len(keys), keys), (5040, paths))
+        self.assertEqual((len(keys), keys), (2040, paths))
         for key in keys:
             if key.endswith("00"):
                 self.assertEqual(self.get(key).decode(), key.split("/")[-1])

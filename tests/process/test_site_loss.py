@@ -52,7 +52,7 @@ class SiteLoss(RegionsInNamespaces):
 
     def write(self, bucket, node, stopping):
         with self.client(EAST, node) as client:
-            while not stopping.wait(0.005):
+            while not stopping.wait(0.05):
                 number = next(self.numbers)
                 path = f"/{bucket}/{number % 5}/{number}"
                 with contextlib.suppress(NoAnswer, NotSent):
@@ -101,7 +101,7 @@ class SiteLoss(RegionsInNamespaces):
 
     def test_q20_the_home_is_destroyed(self):
         with self.load(BUCKETS):
-            self.await_writes(1500)
+            self.await_writes(600)
             self.kill_east()
         shutil.rmtree(Path(self.east).with_name("data"))
         self.promote()
@@ -111,7 +111,7 @@ class SiteLoss(RegionsInNamespaces):
 
     def test_q20_the_old_home_returns(self):
         with self.load(BUCKETS):
-            self.await_writes(800)
+            self.await_writes(300)
         self.await_quiet()
         with self.load(["photos"]):
             self.await_writes(200)

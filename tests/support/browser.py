@@ -13,15 +13,15 @@ from tests.support.cluster import wait_for
 class Browser:
     def __init__(self, downloads):
         options = webdriver.ChromeOptions()
-        options.binary_location = shutil.which("chromium")
+        options.binary_location = shutil.which("chromium-headless-shell")
         for flag in ["headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking", "disable-component-update",
                      "disable-sync", "disable-dev-shm-usage", "no-proxy-server",
                      "host-resolver-rules=MAP store.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                      *(["no-sandbox"] if os.geteuid() == 0 else [])]:
             options.add_argument("--" + flag)
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-        options.add_experimental_option("prefs", {"download.default_directory": str(downloads)})
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(downloads)})
         self.run = self.driver.execute_script
         self.steps = 0  # clicks, filled fields and chosen files
 

@@ -74,16 +74,20 @@ def stands_still(pid):
         return False  # a thread has just ended
 
 
-def wait_for(what, seconds, look, every=0.1):
-    """The first true value of look(); fails when the deadline passes."""
-    deadline = time.monotonic() + seconds
+def wait_for(what, seconds, look, every=None):
+    """The first true value of look(); fails when the deadline passes.
+
+    Most looks start a program. Unless `every` sets the pause, a long wait looks less often, which leaves the processor to other tests.
+    """
+    start = time.monotonic()
+    deadline = start + seconds
     while True:
         value = look()
         if value:
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(every)
+        time.sleep(every or min(1, max(0.1, (time.monotonic() - start) / 5)))
 
 
 class Cluster:

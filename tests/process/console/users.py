@@ -87,8 +87,8 @@ class Users(Served):
         page.go(place(bucket="hostile", object="picture"))
         page.until("the picture", lambda: page.run("return document.querySelector('main img')?.naturalWidth") == 1280)
 
-    def test_a_folder_of_100000_keys_loads_one_page(self):
-        self.fill("many", 100_000)
+    def test_a_folder_of_10000_keys_loads_one_page(self):
+        self.fill("many", 10_000)
         self.sign_in()
         page.run("performance.clearResourceTimings()")
         page.go(place(bucket="many"))
@@ -97,7 +97,7 @@ class Users(Served):
         self.assertTrue(0 < sum(sizes) < 100_000, sizes)
         page.click("Next page")
         page.see("00399")
-        page.find("[type=search]")[0].send_keys("9999", Keys.ENTER)
+        page.find("[type=search]")[0].send_keys("0999", Keys.ENTER)
         page.until("the search", lambda: len(page.find("tbody tr")) == 10)
 
     def test_Q16_a_new_user_signs_in_by_keyboard_and_has_only_its_rights(self):

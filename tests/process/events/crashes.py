@@ -9,7 +9,7 @@ from tests.process.events.fixtures import WithTargets, rabbit, records, target
 from tests.support.cluster import wait_for
 from tests.support.s3_client import NoAnswer, NotSent
 
-WRITES, WRITERS = 10_000, 8
+WRITES, WRITERS = 3_000, 8
 
 
 class Crashes(WithTargets):

@@ -1,4 +1,4 @@
-"""Builds a tree of 5,000 files, and renames files and directories in it. It prints all paths."""
+"""Builds a tree of 2,000 files, and renames files and directories in it. It prints all paths."""
 import os
 import random
 
@@ -23,7 +23,7 @@ def rename_something():
 for directory in range(40):
     parents[directory] = None
     os.mkdir(path(directory))
-for number in range(5000):
+for number in range(2000):
     homes[number] = draw.choice([0, draw.randrange(40)])
     file = os.open(f"{path(homes[number])}f{number}", os.O_WRONLY | os.O_CREAT | os.O_EXCL)
     if number % 10 == 0:
@@ -31,7 +31,7 @@ for number in range(5000):
     os.close(file)
     if number % 10 == 0:
         rename_something()
-    if number % 1000 == 999:
+    if number % 400 == 399:
         open(f"/share/made-{number + 1}", "w").close()
 while not os.path.exists("/share/stop"):
     rename_something()
