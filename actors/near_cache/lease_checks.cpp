@@ -69,23 +69,23 @@ bool lease_checks::is_confirmed(const group& of, request_number after) {
 }
 
 void lease_checks::take_vote(const v1::LeasesConfirmed& reply,
-                             const v1::LeasesConfirmed::Partition& said) {
-  auto& of = groups_[said.id()];
+                             const v1::LeasesConfirmed::Partition& part) {
+  auto& of = groups_[part.id()];
   auto& given = of.votes[reply.from()];
   if (reply.number() <= given.number) return;
-  given = {reply.number(), said.term(), said.replica_life()};
-  const auto loan = board_->loan_from(said.id());
+  given = {reply.number(), part.term(), part.replica_life()};
+  const auto loan = board_->loan_from(part.id());
   const auto& session = loan.taken.session();
   const auto is_lender = reply.from() == loan.lender;
-  if (said.term() > session.term() ||
-      (is_lender && (!said.has_recalls() || !board_->take(said.recalls())))) {
-    board_->drop(said.id(), session);
-    return fail(said.id());
+  if (part.term() > session.term() ||
+      (is_lender && (!part.has_recalls() || !board_->take(part.recalls())))) {
+    board_->drop(part.id(), session);
+    return fail(part.id());
   }
   if (is_lender) {
     of.leader = reply.from();
-    of.term = said.term();
-    of.voters = said.voters();
+    of.term = part.term();
+    of.voters = part.voters();
   } else if (reply.from() == of.leader) {
     of.leader.clear();
   }
@@ -93,7 +93,7 @@ void lease_checks::take_vote(const v1::LeasesConfirmed& reply,
   if (of.leader != loan.lender || of.term != session.term()) return;
   for (; !of.waiting.empty() && is_confirmed(of, of.waiting.front().after); of.waiting.pop_front())
     conclude(of.waiting.front().check, true);
-  if (of.waiting.empty()) awaited_.erase(said.id());
+  if (of.waiting.empty()) awaited_.erase(part.id());
 }
 
 void lease_checks::on_reply(const v1::LeasesConfirmed& reply) {

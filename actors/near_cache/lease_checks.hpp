@@ -72,7 +72,7 @@ private:
     int ticks = 0;  ///< since its oldest request without a reply
   };
 
-  void take_vote(const v1::LeasesConfirmed& reply, const v1::LeasesConfirmed::Partition& said);
+  void take_vote(const v1::LeasesConfirmed& reply, const v1::LeasesConfirmed::Partition& part);
   static bool is_confirmed(const group& of, request_number after);
   std::optional<std::set<node_id>> choose_peers(const group& of, const node_id& leader);
   bool ask_for(partition_id partition, const group& of, requests& out);

@@ -31,22 +31,22 @@ task<leased_reply> leased_reader::read(const Query& query, std::chrono::millisec
   leased_reply found;
   auto key = cache_key(bucket_id_, query);
   for (int step = 0; step < leased_steps_max; ++step) {
-    auto said = cluster_.leased(cached::file, key);
-    if (!said) {
+    auto item = cluster_.leased(cached::file, key);
+    if (!item) {
       if (!pacer_.may_ask(key, now_, delay)) break;
       auto looking = cluster_.look_up(cached::file, key, true);
       auto fetched = co_await looking;
       if (!fetched) break;
-      said = std::move(*fetched);
-      said->confirmed = true;
-      found.is_bounded = said->age_max.count() > 0;
-      if (said->lease) pacer_.note_lent(key, now_);
+      item = std::move(*fetched);
+      item->confirmed = true;
+      found.is_bounded = item->age_max.count() > 0;
+      if (item->lease) pacer_.note_lent(key, now_);
     }
-    if (!said->reply) break;
-    auto reply = std::static_pointer_cast<const Reply>(said->reply);
-    const auto has_lease = said->lease != nullptr;
-    found.is_current = step == 0 && said->confirmed;
-    if (has_lease) items_.push_back({cached::file, std::move(key), std::move(*said)});
+    if (!item->reply) break;
+    auto reply = std::static_pointer_cast<const Reply>(item->reply);
+    const auto has_lease = item->lease != nullptr;
+    found.is_current = step == 0 && item->confirmed;
+    if (has_lease) items_.push_back({cached::file, std::move(key), std::move(*item)});
     if (reply->error() != ERR_ELSEWHERE) {
       found.reply = std::move(reply);
       found.has_lease = has_lease;

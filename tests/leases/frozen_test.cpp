@@ -137,7 +137,7 @@ TEST(ConfirmedReads, ThatWaitTogetherShareOneRequestAndAskNoReplica) {
     int served = 0;
     for (int sent = 0; sent < 50; ++sent)
       cluster.send(node, "GET", "/work/owner", "", "",
-                   [&](const auto& said) { served += said.body == "old" ? 1 : 0; });
+                   [&](const auto& reply) { served += reply.body == "old" ? 1 : 0; });
     cluster.time().run_for(50ms);
     EXPECT_EQ(served, 50);
     EXPECT_THAT(requests() - before, testing::AllOf(testing::Ge(1), testing::Le(4)));

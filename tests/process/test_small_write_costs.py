@@ -114,9 +114,9 @@ class HangingDisk(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         library, hangs, has_hung = folder / "hanging_disk.so", folder / "hangs", folder / "has_hung"
         subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=HANGING_DISK, text=True, check=True)
-        words = ["env", f"LD_PRELOAD={library}", f"HANGS={hangs}", f"HAS_HUNG={has_hung}", f"HANGING_FOLDER={hanging_folder}",
+        wrapper = ["env", f"LD_PRELOAD={library}", f"HANGS={hangs}", f"HAS_HUNG={has_hung}", f"HANGING_FOLDER={hanging_folder}",
                  "ASAN_OPTIONS=verify_asan_link_order=0"]
-        cluster, _ = started(self, 3, wrap=lambda name: words if name == "n1" else [])
+        cluster, _ = started(self, 3, wrap=lambda name: wrapper if name == "n1" else [])
         self.addCleanup(hangs.unlink, missing_ok=True)
         s3 = cluster.s3("n2")
         self.addCleanup(s3.close)

@@ -4,6 +4,7 @@ status by polling with deadlines, kill and restart by pid, logs shown on failure
 DUNLIN_BINARY names the program.
 """
 import atexit
+import functools
 import hashlib
 import http.client
 import json
@@ -15,11 +16,20 @@ import signal
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 
 BINARY = os.environ.get("DUNLIN_BINARY", "dunlin")
 ROLES = '["database", "storage", "access"]'
+MAKING_A_CLIENT = threading.Lock()  # a boto3 session is not thread-safe
+
+
+@functools.cache
+def boto3_session():
+    """One for all clients, because each session reads the service models anew."""
+    import boto3
+    return boto3.session.Session()
 
 
 def free_ports(count):
@@ -241,14 +251,14 @@ class Cluster:
 
     def s3(self, name, read_timeout=20):
         """A client of one node's endpoint that tries once and no more."""
-        import boto3
         from botocore.config import Config
         env = self.environment()
         config = Config(signature_version="s3v4", s3={"addressing_style": "path"}, retries={"total_max_attempts": 1},
                         connect_timeout=5, read_timeout=read_timeout)
-        return boto3.session.Session().client(
-            "s3", endpoint_url=self.url(name), region_name=env["AWS_DEFAULT_REGION"], config=config,
-            aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"])
+        with MAKING_A_CLIENT:
+            return boto3_session().client(
+                "s3", endpoint_url=self.url(name), region_name=env["AWS_DEFAULT_REGION"], config=config,
+                aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"])
 
     def aws(self, *words, name="n1", timeout=120, key=None, url=None):
         """Runs the AWS command line against one node, or `url`; `key`: (access key, secret) of another user than the root user."""

@@ -65,8 +65,8 @@ def library() -> Iterator[dict]:
     with Cluster(21000, roles=ROLES) as cluster:
         store_of(cluster).prepare()
         for size in 300, 100 * KIB, 5 * MIB:
-            words = [f"{BUILD}/apps/bench/dunlin-library", cluster.endpoint, PLAIN[1:], str(size)]
-            put, get, hit = map(float, subprocess.check_output(words, env=os.environ | cluster.env).split())
+            arguments = [f"{BUILD}/apps/bench/dunlin-library", cluster.endpoint, PLAIN[1:], str(size)]
+            put, get, hit = map(float, subprocess.check_output(arguments, env=os.environ | cluster.env).split())
             for method, took in ("PUT", put), ("GET", get):
                 limit = 1000 / drive(cluster.endpoint, cluster.env, [(method, f"{PLAIN}/limit")], size, 1, 1).per_second
                 yield figure(f"library: {method} of {size} bytes, beside wrk", limit / took, "x", conditions=f"{took:.2f} and {limit:.2f} ms")
@@ -87,11 +87,11 @@ def watches() -> Iterator[dict]:
 
 def commands() -> Iterator[dict]:
     """The limit is the program's start."""
-    def milliseconds(*words: str) -> float:
+    def milliseconds(*arguments: str) -> float:
         began = time.monotonic()
-        done = subprocess.run([DUNLIN, *words], check=False, capture_output=True, text=True)
+        done = subprocess.run([DUNLIN, *arguments], check=False, capture_output=True, text=True)
         if done.returncode != 0:
-            raise RuntimeError(f"dunlin {words[0]}: {done.stderr or done.stdout}")
+            raise RuntimeError(f"dunlin {arguments[0]}: {done.stderr or done.stdout}")
         return 1000 * (time.monotonic() - began)
 
     with Cluster(21000, roles=ROLES) as cluster, ThreadPoolExecutor(8) as pool:

@@ -42,16 +42,16 @@ v1::LeasesConfirmed replica_terms::confirm(time now, const v1::ConfirmLeases& re
   holder.set_life(request.life());
   const std::scoped_lock lock(guard_);
   for (const auto& asked : request.partitions()) {
-    auto& said = *reply.add_partitions();
-    said.set_id(asked.id());
+    auto& part = *reply.add_partitions();
+    part.set_id(asked.id());
     const auto* newest = find(asked.id());
     if (!newest) continue;
-    said.set_term(newest->term);
-    said.set_replica_life(newest->life);
+    part.set_term(newest->term);
+    part.set_replica_life(newest->life);
     if (!newest->table || newest->table->term() != newest->term) continue;
     if (auto recalls = newest->table->confirm(now, holder, asked.taken())) {
-      *said.mutable_recalls() = std::move(*recalls);
-      *said.mutable_voters() = newest->voters;
+      *part.mutable_recalls() = std::move(*recalls);
+      *part.mutable_voters() = newest->voters;
     }
   }
   return reply;

@@ -47,8 +47,8 @@ void measure(const std::string& endpoint, const std::string& bucket, const std::
 
 }  // namespace
 
-int main(int count, char** words) try {
-  const std::vector<std::string> all(words, words + count);
+int main(int count, char** arguments) try {
+  const std::vector<std::string> all(arguments, arguments + count);
   measure(all.at(1), all.at(2), std::string(std::stoul(all.at(3)), 'x'));
   return 0;
 } catch (const std::exception& problem) {

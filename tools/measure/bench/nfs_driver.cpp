@@ -129,9 +129,12 @@ private:
       fail("a read gave other bytes");
   }
 
-  task<void> read_small_file(nfs::client& client) {
+  /// The workers share one open owner, so each has its own files: a close ends the others' open
+  /// too.
+  task<void> read_small_file(nfs::client& client, std::size_t worker) {
+    const auto index = random_.next() % (small_names_.size() / in_flight_) * in_flight_ + worker;
     const nfs::open_options how{.create = std::nullopt, .access = files::share_read};
-    auto opening = client.open(root_, small_names_[random_.next() % small_files], how);
+    auto opening = client.open(root_, small_names_[index], how);
     const auto file = co_await opening;
     co_await read(client, file, 0, bytes_);
     co_await client.close(file);
@@ -152,7 +155,7 @@ private:
       const auto offset = random_.next() % (file_bytes / bytes_) * bytes_;
       if (load_ == "getattr") co_await client.stat(file);
       if (load_ == "read") co_await read(client, file, offset, bytes_);
-      if (load_ == "open") co_await read_small_file(client);
+      if (load_ == "open") co_await read_small_file(client, worker);
       if (load_ == "write") co_await client.write(file, offset, data);
       if (load_ == "create") co_await create(client, data);
     }
@@ -216,7 +219,8 @@ private:
       if (i == 0 || is_idle || streams) co_await mount();
       if (!is_idle) co_await prepare_file(clients_.back(), filled);
     }
-    while (load_ == "open" && small_names_.size() < small_files) {
+    while (load_ == "open" &&
+           small_names_.size() < std::max<std::uint64_t>(small_files, in_flight_)) {
       co_await create(clients_.front(), std::string_view(block_).substr(0, bytes_));
       small_names_.push_back(last_name());
     }
