@@ -1,6 +1,7 @@
 #include "runtime/disk/appender.hpp"
 
 #include <sys/mman.h>
+#include <boost/align/is_aligned.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -41,6 +42,11 @@ appender::appender(disk& storage, const std::string& name, file& buffered, std::
 result<void> appender::write(std::uint64_t offset, std::span<const std::string_view> pieces,
                              path wanted) {
   DUNLIN_ASSERT(offset % block_bytes == 0);
+  if (pieces.size() == 1)
+    if (const auto only = pieces.front(); only.size() <= ungathered_bytes_max &&
+                                          only.size() % block_bytes == 0 &&
+                                          boost::alignment::is_aligned(only.data(), block_bytes))
+      return write_blocks(offset, only.substr(0, size_max_ - offset), wanted);
   const auto buffer = gathering_buffer();
   std::size_t used = 0;
   for (auto rest : pieces)

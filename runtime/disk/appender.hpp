@@ -18,6 +18,8 @@ public:
   static constexpr std::size_t block_bytes = disk::direct_block_bytes;
   /// A larger batch takes several writes.
   static constexpr std::size_t write_bytes_max = 8U << 20U;
+  /// A single piece of whole, aligned blocks is written from where it is, up to this size.
+  static constexpr std::size_t ungathered_bytes_max = 64U << 10U;
 
   enum class path : std::uint8_t { buffered, direct };
 

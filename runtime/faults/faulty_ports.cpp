@@ -28,10 +28,10 @@ public:
 
   void start(events handlers) override {
     const auto to = std::make_shared<events>(std::move(handlers));
-    auto frame = [to, &by = by_, peer = peer_, below = std::weak_ptr{below_}](std::string bytes) {
-      if (by.calm()) return to->frame(std::move(bytes));
-      const auto size = bytes.size();
-      if (by.hold(peer, size, [to, bytes = std::move(bytes)] { to->frame(bytes); })) return;
+    auto frame = [to, &by = by_, peer = peer_,
+                  below = std::weak_ptr{below_}](std::string_view bytes) {
+      if (by.calm()) return to->frame(bytes);
+      if (by.hold(peer, bytes.size(), [to, held = std::string(bytes)] { to->frame(held); })) return;
       if (const auto open = below.lock()) open->close();
     };
     auto closed = [to, &by = by_, peer = peer_](ec reason) {

@@ -114,7 +114,7 @@ void post(self_pointer self, v1::Envelope envelope) {
 
 void start_wire(const wire_ptr& wire, std::uint64_t id, const link_actor& to,
                 const std::shared_ptr<note_lane>& lane) {
-  wire->start({[to, id, lane](std::string bytes) { lane->read(id, std::move(bytes), to); },
+  wire->start({[to, id, lane](std::string_view bytes) { lane->read(id, bytes, to); },
                [to, id](ec reason) {
                  caf::anon_send(to, wire_closed{id, reason});
                }});

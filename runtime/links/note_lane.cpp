@@ -18,7 +18,7 @@ constexpr int read_here_messages_max = 16;
 /// Roles that were told; who subscribes under ever new numbers does not fill the memory.
 constexpr std::size_t addresses_max = 256;
 
-bool is_large(const std::string& bytes) { return bytes.size() > read_here_bytes_max; }
+bool is_large(std::string_view bytes) { return bytes.size() > read_here_bytes_max; }
 
 bool is_note(const v1::Envelope& envelope) { return envelope.call() == 0 && !envelope.is_reply(); }
 
@@ -112,12 +112,13 @@ void note_lane::hand_on(const link_actor& link, Message message) {
   caf::anon_send(link, std::move(message));
 }
 
-void note_lane::read(std::uint64_t wire, std::string bytes, const link_actor& link) {
+void note_lane::read(std::uint64_t wire, std::string_view bytes, const link_actor& link) {
   if (behind_ > 0 || live_ != wire || is_large(bytes))
-    return hand_on(link, wire_frame{wire, std::move(bytes)});
+    return hand_on(link, wire_frame{wire, std::string(bytes)});
   // Its strings keep their memory from one frame to the next.
   thread_local v1::LinkFrame frame;
-  if (!frame.ParseFromString(bytes)) return hand_on(link, wire_words{wire, nullptr});
+  if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return hand_on(link, wire_words{wire, nullptr});
   if (deliver_all(frame)) return;
   auto words = std::make_shared<v1::LinkFrame>();
   words->Swap(&frame);

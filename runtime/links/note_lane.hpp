@@ -57,7 +57,7 @@ public:
 
   /// A frame that arrived: notes of the live wire are delivered, all else is for the link's turn,
   /// and what comes behind it as well until it has been dealt with: nothing overtakes.
-  void read(std::uint64_t wire, std::string bytes, const link_actor& link);
+  void read(std::uint64_t wire, std::string_view bytes, const link_actor& link);
 
 private:
   template <class Message>

@@ -14,12 +14,12 @@ class wire_relay {
 public:
   wire_relay(std::uint64_t id, reception_actor first) : id_{id}, first_{std::move(first)} {}
 
-  void on_frame(std::string bytes) {
+  void on_frame(std::string_view bytes) {
     {
       const auto lock = std::scoped_lock{guard_};
-      if (!link_) return caf::anon_send(first_, wire_frame{id_, std::move(bytes)});
+      if (!link_) return caf::anon_send(first_, wire_frame{id_, std::string(bytes)});
     }
-    lane_->read(id_, std::move(bytes), link_);  // neither changes any more
+    lane_->read(id_, bytes, link_);  // neither changes any more
   }
 
   void on_closed(ec reason) {
@@ -68,7 +68,7 @@ void accept(self_pointer self, const wire_ptr& wire) {
   auto relay = std::make_shared<wire_relay>(id, reception_actor{self});
   state.guests[id] = {wire, relay};
   self->delayed_send(self, options.hello_deadline, wire_overdue{id});
-  wire->start({[relay](std::string bytes) { relay->on_frame(std::move(bytes)); },
+  wire->start({[relay](std::string_view bytes) { relay->on_frame(bytes); },
                [relay](ec reason) { relay->on_closed(reason); }});
 }
 
@@ -85,9 +85,9 @@ void hear_knock(self_pointer self, std::uint64_t id, const v1::Knock& words) {
 
 void knock(self_pointer self, const wire_to_knock& made) {
   if (const auto last = std::exchange(self->state.knocking, made.wire)) last->close();
-  made.wire->start({[](const std::string& bytes) {
+  made.wire->start({[](std::string_view bytes) {
                       v1::LinkFrame frame;
-                      if (frame.ParseFromString(bytes) && frame.has_goodbye())
+                      if (frame.ParseFromString(std::string(bytes)) && frame.has_goodbye())
                         log::warn("link.knock_refused",
                                   {{"detail", frame.goodbye().reason().detail().substr(0, 200)}});
                     },

@@ -1,5 +1,6 @@
 #include "runtime/links/tls_wire.hpp"
 
+#include "messages/unfilled.hpp"
 #include "runtime/links/doorkeeper.hpp"
 #include "runtime/sockets/big_endian.hpp"
 
@@ -64,7 +65,7 @@ private:
   void start_writing();
   awaitable<void> write_frames();
   bool take_batch(std::size_t written, std::string& batch, buffer& large);
-  void deliver(std::string frame);
+  void deliver(std::string_view frame);
   void finish(ec reason);
 
   const std::shared_ptr<io_threads> threads_;  // first: the stream needs its context to the end
@@ -189,14 +190,17 @@ awaitable<ec> stream_wire::read_until_broken() {
       if (size > frame_bytes_max) co_return ec::bad_message;
       const auto present = std::min(size, end - begin - length_bytes);
       if (present < size && size + length_bytes <= held.size()) break;  // it fits once it has come
-      std::string frame(size, '\0');
-      std::memcpy(frame.data(), held.data() + begin + length_bytes, present);
+      const auto start = std::string_view(held).substr(begin + length_bytes, present);
       begin += length_bytes + present;
-      if (present < size) {
-        const auto rest = co_await stream_->read(asio::buffer(frame) + present);
-        if (!rest) co_return *rest.error;
+      if (present == size) {
+        deliver(start);
+        continue;
       }
-      deliver(std::move(frame));
+      auto frame = unfilled(size);
+      start.copy(frame.data(), present);
+      const auto rest = co_await stream_->read(asio::buffer(frame) + present);
+      if (!rest) co_return *rest.error;
+      deliver(frame);
     }
     std::memmove(held.data(), held.data() + begin, end - begin);
     end -= begin;
@@ -207,9 +211,9 @@ awaitable<ec> stream_wire::read_until_broken() {
   }
 }
 
-void stream_wire::deliver(std::string frame) {
+void stream_wire::deliver(std::string_view frame) {
   if (closing_) return;
-  if (handlers_.frame) handlers_.frame(std::move(frame));
+  if (handlers_.frame) handlers_.frame(frame);
 }
 
 void stream_wire::close() {

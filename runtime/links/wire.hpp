@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace dunlin::links {
 
@@ -31,7 +32,7 @@ public:
 
   /// Set once, before the first frame can arrive. `closed` is called at most once, last.
   struct events {
-    std::function<void(std::string frame)> frame;
+    std::function<void(std::string_view frame)> frame;  ///< the bytes last only for the call
     std::function<void(ec reason)> closed;
   };
   virtual void start(events handlers) = 0;

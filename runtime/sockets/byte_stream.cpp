@@ -331,8 +331,9 @@ bool byte_stream::write_now(std::string_view bytes) {
     output_.append(bytes.substr(send_some(bytes)));
     return output_.empty();
   }
-  if (!encrypt(bytes.data(), bytes.size())) return false;
-  output_.erase(0, send_some(output_));
+  // Several records leave together, in one system call.
+  if (!encrypt(bytes.data(), bytes.size(), bytes.size() <= record_plain_bytes)) return false;
+  if (!output_.empty()) output_.erase(0, send_some(output_));
   return output_.empty();
 }
 

@@ -20,11 +20,27 @@ result<void> sqlite_log_file::flush() {
   return written;
 }
 
-result<void> sqlite_log_file::pwrite(std::uint64_t offset, std::string_view data) {
+result<void> sqlite_log_file::gather(std::uint64_t offset, std::string_view data) {
   if (offset != start_ + gathered_.size())
     if (auto flushed = flush(); !flushed) return flushed;
   if (gathered_.empty()) start_ = offset;
   gathered_ += data;
+  return {};
+}
+
+result<void> sqlite_log_file::end_frame() {
+  return ends_commit_ || gathered_.size() >= gathered_bytes_max ? flush() : result<void>();
+}
+
+result<void> sqlite_log_file::write_stamped(std::uint64_t offset, std::string_view page,
+                                            std::uint32_t number) {
+  if (auto taken = gather(offset, page); !taken) return taken;
+  stamp_page(std::span(gathered_).last(page.size()), number);
+  return end_frame();
+}
+
+result<void> sqlite_log_file::pwrite(std::uint64_t offset, std::string_view data) {
+  if (auto taken = gather(offset, data); !taken) return taken;
   if (data.size() == sqlite_frame_head_bytes) {
     const auto pages_after_commit = data.substr(4, 4);
     ends_commit_ = std::ranges::any_of(pages_after_commit, [](char c) { return c != 0; });
@@ -32,7 +48,7 @@ result<void> sqlite_log_file::pwrite(std::uint64_t offset, std::string_view data
     // replaced. Or recovery ended here, and a page follows.
     return offset == read_last_ ? flush() : result<void>();
   }
-  return ends_commit_ || gathered_.size() >= gathered_bytes_max ? flush() : result<void>();
+  return end_frame();
 }
 
 // A checkpoint syncs all of the log: what it finds on the disk already does not hold up others'

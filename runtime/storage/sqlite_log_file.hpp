@@ -19,6 +19,9 @@ public:
   /// Whether every commit that has ended was written.
   bool is_written() const { return gathered_.empty() || !ends_commit_; }
 
+  /// Writes the page of a frame with its stamp (sqlite_stamp.hpp).
+  result<void> write_stamped(std::uint64_t offset, std::string_view page, std::uint32_t number);
+
   void release_memory() { gathered_.shrink_to_fit(); }
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override;
@@ -31,6 +34,8 @@ public:
   result<void> punch(std::uint64_t offset, std::uint64_t size) override;
 
 private:
+  result<void> gather(std::uint64_t offset, std::string_view data);
+  result<void> end_frame();
   result<void> flush();
 
   std::unique_ptr<file> bytes_;

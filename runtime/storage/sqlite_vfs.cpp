@@ -112,10 +112,11 @@ struct vfs_calls {
       if (!head) return head.error();
       number = sqlite_number(*head, 0);
     }
+    if (is_log(to)) return to.owner->log_->write_stamped(offset, bytes, number);
     const auto page = scratch(bytes.size());
     std::memcpy(page.data(), bytes.data(), bytes.size());
     stamp_page(page, number);
-    if (auto& checkpoint = to.owner->checkpoint_; checkpoint && !is_log(to))
+    if (auto& checkpoint = to.owner->checkpoint_)
       return checkpoint->write(offset, {page.data(), page.size()});
     return to.bytes->pwrite(offset, {page.data(), page.size()});
   }

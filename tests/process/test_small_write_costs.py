@@ -106,7 +106,7 @@ class Copies(CountedCluster):
     def test_a_small_body_is_copied_no_more_often_than_its_steps_need(self):
         moved = cost_of_a_put(self.cluster, lambda: struct.unpack("4L", self.counts.read_bytes())[2], 4096, 300)
         self.assertGreater(moved, 3 * 4096, "the library has missed some calls")
-        self.assertLessEqual(moved, 300 << 10)
+        self.assertLessEqual(moved, 200 << 10)
 
 
 class HangingDisk(unittest.TestCase):

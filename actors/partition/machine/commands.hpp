@@ -11,7 +11,8 @@
 namespace dunlin::machine {
 
 // objects.cpp
-v1::CommandReply apply(context& at, const v1::PutObject& command);
+/// Takes the record out of the command.
+v1::CommandReply apply(context& at, v1::PutObject& command);
 status::Status answer(const context& at, const v1::GetObject& query, v1::QueryReply& reply);
 
 /// The version of an object that reads see, with its row.

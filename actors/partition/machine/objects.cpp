@@ -56,7 +56,7 @@ static bool same_pages(const v1::Layout& a, const v1::Layout& b) {
   return a.runs_size() > 0 && a.SerializeAsString() == b.SerializeAsString();
 }
 
-v1::CommandReply apply(context& at, const v1::PutObject& command) {
+v1::CommandReply apply(context& at, v1::PutObject& command) {
   const auto& [bucket_id, key] = std::tie(command.bucket_id(), command.key());
   if (const auto code = at.owns(bucket_id, key); code != status::OK) return reply(code);
   if (!well_formed(command.record())) return reply(status::INVALID);
@@ -89,7 +89,8 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
   if (command.precondition().unless_buried() &&
       !use_plan(at, item_of(bucket_id, key), command.record().layout()))
     return reply(status::FENCED, at.state.tick());
-  auto done = add_version(at, {bucket_id, key}, command.record(), newest, rules);
+  auto done =
+      add_version(at, {bucket_id, key}, std::move(*command.mutable_record()), newest, rules);
   notes.report(at, notes.creation(), key, done.object());
   return done;
 }

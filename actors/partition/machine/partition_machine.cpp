@@ -56,7 +56,7 @@ v1::PartitionState stored_state(kv_store& store) {
 
 partition_machine::~partition_machine() = default;
 
-static v1::CommandReply dispatch(context& at, const v1::Command& command) {
+static v1::CommandReply dispatch(context& at, v1::Command& command) {
   if (is_for_the_home(at, command)) return reply(status::INVALID);
   if (meets_closing(at, command)) return reply(status::CLOSING);
   if (at.is_write_fenced || meets_conversion(at, command) || meets_succession(at, command))
@@ -68,7 +68,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kCreateBucket: return apply(at, command.create_bucket());
     case v1::Command::kBeginDeleteBucket: return apply(at, command.begin_delete_bucket());
     case v1::Command::kEndDeleteBucket: return apply(at, command.end_delete_bucket());
-    case v1::Command::kPutObject: return apply(at, command.put_object());
+    case v1::Command::kPutObject: return apply(at, *command.mutable_put_object());
     case v1::Command::kDeleteObjects: return apply(at, command.delete_objects());
     case v1::Command::kCreateUpload: return apply(at, command.create_upload());
     case v1::Command::kPutPart: return apply(at, command.put_part());
@@ -111,13 +111,13 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kModule: return apply(at, command.module());
     case v1::Command::kEnvelope:
       if (!has_rules_of_9(at.state) || command.envelope().has_raise_release()) break;
-      return dispatch(at, command.envelope());
+      return dispatch(at, *command.mutable_envelope());
     case v1::Command::BODY_NOT_SET: break;
   }
   return reply(status::INVALID);
 }
 
-static v1::CommandReply run(context& at, const v1::Command& command) {
+static v1::CommandReply run(context& at, v1::Command& command) {
   if (!command.has_client() || command.has_open_client()) return dispatch(at, command);
   // A kept answer would be of the piece as it was, and its next key of the piece as it is.
   if (command.envelope().has_piece())
@@ -130,8 +130,7 @@ static v1::CommandReply run(context& at, const v1::Command& command) {
   return answer;
 }
 
-void partition_machine::apply(std::uint64_t index, std::uint64_t term,
-                              const v1::CommandBatch& batch,
+void partition_machine::apply(std::uint64_t index, std::uint64_t term, v1::CommandBatch batch,
                               std::vector<v1::CommandReply>& replies) {
   replies.clear();
   auto& at = *context_;
@@ -143,7 +142,7 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   age_moment(at, term != applied_term());
   at.state.set_applied_term(term);
   replies.reserve(static_cast<std::size_t>(batch.commands_size()));
-  for (const auto& command : batch.commands()) {
+  for (auto& command : *batch.mutable_commands()) {
     // Only some replicas change rows for it, and all must hold the same notes.
     notes_->pause(command.has_restore_rows());
     formers_->pause(command.has_restore_rows());

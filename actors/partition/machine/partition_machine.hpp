@@ -65,7 +65,7 @@ public:
   ///
   /// Throws store_error (unsupported) before it applies anything of an entry that holds what this
   /// replica does not know: skipped, it would make the replica another than the others.
-  void apply(std::uint64_t index, std::uint64_t term, const v1::CommandBatch& batch,
+  void apply(std::uint64_t index, std::uint64_t term, v1::CommandBatch batch,
              std::vector<v1::CommandReply>& replies);
 
   /// The entry at `index` holds no commands.

@@ -39,7 +39,7 @@ void replica_turns::apply(const raft::entry& e) {
   const auto range = machine_->range().SerializeAsString();
   // Unreadable is unreadable on every replica alike.
   if (e.kind == raft::entry_kind::command && batch.ParseFromString(*e.data))
-    machine_->apply(e.index, e.term, batch, replies);
+    machine_->apply(e.index, e.term, std::move(batch), replies);
   else if (e.kind == raft::entry_kind::configuration && members.ParseFromString(*e.data))
     configure(e, members);
   else

@@ -245,7 +245,7 @@ body_salvage::replayer replica_turns::log_replayer() const {
     for (const auto& one : rest)
       if (v1::CommandBatch batch;
           one.kind == raft::entry_kind::command && batch.ParseFromString(*one.data))
-        machine.apply(one.index, one.term, batch, replies);
+        machine.apply(one.index, one.term, std::move(batch), replies);
       else
         machine.skip(one.index, one.term);
   };

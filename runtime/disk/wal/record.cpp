@@ -32,7 +32,7 @@ constexpr std::size_t crc_bytes = sizeof(head::crc);
 
 }  // namespace
 
-void encode(const record& from, std::string& to) {
+void encode(const record& from, aligned_bytes& to) {
   const head about{0,
                    static_cast<std::uint32_t>(from.payload.size()),
                    from.sequence,

@@ -7,6 +7,8 @@
 ///   zeros
 #pragma once
 
+#include "runtime/disk/aligned_bytes.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -52,7 +54,7 @@ constexpr std::uint64_t record_bytes(std::uint64_t payload) {
 }
 
 /// Appends record_bytes(payload) bytes.
-void encode(const record& from, std::string& to);
+void encode(const record& from, aligned_bytes& to);
 
 /// The record at the start of `bytes`; none if it is not whole and right. Its payload points into
 /// `bytes`.

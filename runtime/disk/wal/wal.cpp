@@ -9,24 +9,28 @@
 
 namespace dunlin::wal {
 
+static std::uint64_t start_of_block(std::uint64_t offset) {
+  return offset / appender::block_bytes * appender::block_bytes;
+}
+
 result<void> log::parts::flush() {
-  if (batch.empty()) return {};
+  const auto from = start_of_block(batch_start), end = tail_end();
+  if (end == batch_start) return {};
   auto& bytes = *tail_file().bytes;
-  const std::array<std::string_view, 2> pieces{last_block, batch};
-  const auto from = batch_start - last_block.size();
-  if (auto written = tail_writer->write(from, pieces, appender::path::direct); !written)
-    return written;
+  blocks.resize(start_of_block(blocks.size() + appender::block_bytes - 1));
+  const std::array pieces{std::string_view(blocks).substr(from - blocks_start)};
+  const auto written = tail_writer->write(from, pieces, appender::path::direct);
+  blocks.resize(end - blocks_start);
+  if (!written) return written;
   // As if a sync now and then were enough.
   const auto later = planted(bug::answer_before_fsync) && flushes % 16 != 0;
   if (auto synced = later ? result<void>() : bytes.sync(); !synced) return synced;
   ++flushes;
-  batch_start += batch.size();
-  const auto kept = batch_start % appender::block_bytes;
-  if (kept <= batch.size())
-    last_block.assign(batch, batch.size() - kept);
-  else
-    last_block += batch;
-  batch.clear();
+  batch_start = end;
+  if (blocks.size() > appender::ungathered_bytes_max) {
+    blocks.erase(0, start_of_block(blocks.size()));
+    blocks_start = start_of_block(end);
+  }
   return {};
 }
 
@@ -43,10 +47,11 @@ result<void> log::parts::make_durable(const recovered_log& found) {
   if (auto renewed = renew_as_read(bytes, found.synced, found.unsynced); !renewed) return renewed;
   if (!found.sealed)
     if (auto zeroed = files.zero(tail_file(), found.tail_end); !zeroed) return zeroed;
-  auto block = bytes.pread(batch_start / appender::block_bytes * appender::block_bytes,
-                           batch_start % appender::block_bytes);
+  blocks_start = start_of_block(batch_start);
+  const auto block = bytes.pread(blocks_start, batch_start - blocks_start);
   if (!block) return block.error();
-  last_block = std::move(*block);
+  blocks.assign(*block);
+  blocks.resize(batch_start - blocks_start);
   open_tail();
   return bytes.sync();
 }

@@ -8,7 +8,7 @@ place log::parts::put(record one) {
   one.sequence = tail;
   one.synced = static_cast<std::uint32_t>(batch_start);
   const auto offset = tail_end();
-  encode(one, batch);
+  encode(one, blocks);
   return {tail, static_cast<std::uint32_t>(offset),
           static_cast<std::uint32_t>(tail_end() - offset)};
 }
@@ -96,9 +96,8 @@ result<void> log::parts::start_new() {
   ++tail;
   files.used().emplace(tail, std::move(files.spare().front()));
   files.spare().pop_front();
-  batch_start = 0;
-  batch.clear();
-  last_block.clear();
+  batch_start = blocks_start = 0;
+  blocks.clear();
   open_tail();
   const auto takes_pieces = had_pieces || files.entry_bytes_max() > payload_max();
   tail_file().format = takes_pieces ? format_with_pieces : format_version;

@@ -18,8 +18,8 @@ namespace dunlin::wal {
 // Segments that a start may read for each that is needed.
 inline constexpr std::uint64_t spread_max = 4;
 
-/// The writer's state. The tail is the segment that is written; `batch` are its bytes from
-/// `batch_start` on that were not flushed yet.
+/// The writer's state. The tail is the segment that is written. Its bytes from `batch_start` on
+/// were not flushed yet.
 struct log::parts {
   parts(disk& storage, std::string folder, options config)
       : files(storage, std::move(folder), config) {}
@@ -29,15 +29,16 @@ struct log::parts {
   std::map<group_id, group_state> recovered;
   std::uint64_t tail = 0;
   std::uint64_t batch_start = 0;
-  std::string batch;
-  std::string last_block;  // what precedes the batch in its first block, which is written again
+  // The tail's last bytes. They include all of the batch's first block, which is written again.
+  aligned_bytes blocks;
+  std::uint64_t blocks_start = 0;
   std::optional<appender> tail_writer;
   std::optional<ec> stopped;
   std::uint64_t flushes = 0;
   std::uint64_t sealed_oldest = 1;  // a start reads from here on
 
   segment& tail_file() { return files.used().at(tail); }
-  std::uint64_t tail_end() const { return batch_start + batch.size(); }
+  std::uint64_t tail_end() const { return blocks_start + blocks.size(); }
   std::uint64_t payload_max() const { return files.payload_max(); }
 
   /// Live bytes that the ring can carry: half of all but the tail, so that copying forward always

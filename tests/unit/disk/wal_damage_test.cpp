@@ -123,7 +123,7 @@ TEST_F(WalDamage, GoodRecordsBehindATornOneNeverComeBack) {
 
 TEST_F(WalDamage, AnotherFormatIsRefusedByName) {
   write(1, 1);
-  std::string head;
+  aligned_bytes head;
   encode({.sequence = 1, .term = 99, .index = config.segment_bytes, .kind = record_kind::head},
          head);
   ASSERT_TRUE(storage.open(first, disk::mode::read_write).value()->pwrite(0, head));

@@ -16,9 +16,9 @@ static record sample() {
 }
 
 static std::string encoded(const record& one) {
-  std::string bytes;
+  aligned_bytes bytes;
   encode(one, bytes);
-  return bytes;
+  return std::string(bytes);
 }
 
 static std::string hex(std::string_view bytes) {
@@ -85,7 +85,7 @@ TEST(WalRecord, SearchesForGoodOnesBehindABadOne) {
   auto one = sample();
   auto bytes = std::string(72, 'x') + encoded(one);
   one.synced = 5000;
-  encode(one, bytes);
+  bytes += encoded(one);
   EXPECT_EQ(highest_synced(bytes, one.sequence), 5000u);
   EXPECT_EQ(highest_synced(bytes, one.sequence + 1), std::nullopt);
   EXPECT_EQ(highest_synced("", one.sequence), std::nullopt);

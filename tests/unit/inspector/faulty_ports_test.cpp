@@ -40,7 +40,7 @@ class FaultyWires : public testing::Test {
 protected:
   FaultyWires() {
     port->dial("n2", [this](result<links::wire_ptr> made) { near = *made; });
-    near->start({[this](std::string frame) { heard.push_back(std::move(frame)); }, [](ec) {}});
+    near->start({[this](std::string_view frame) { heard.emplace_back(frame); }, [](ec) {}});
   }
   ~FaultyWires() override { by.stop(); }
   bool send(const std::string& frame) {

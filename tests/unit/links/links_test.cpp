@@ -376,7 +376,7 @@ protected:
     network.wires("a").dial("b", [this](result<wire_ptr> made) {
       ASSERT_TRUE(made);
       raw = *made;
-      raw->start({[this](std::string frame) { said.push_back(std::move(frame)); },
+      raw->start({[this](std::string_view frame) { said.emplace_back(frame); },
                   [this](ec) { closed = true; }});
     });
     time.run_for(10ms);
@@ -450,7 +450,7 @@ TEST_F(Strangers, InAFloodOfOpenWiresAreBounded) {
   std::vector<wire_ptr> wires;
   for (int i = 0; i < 200; ++i)
     network.wires("z").dial("b", [&](result<wire_ptr> made) {
-      (*made)->start({[](std::string) {}, [](ec) {}});
+      (*made)->start({[](std::string_view) {}, [](ec) {}});
       wires.push_back(*made);
     });
   time.run_for(100ms);

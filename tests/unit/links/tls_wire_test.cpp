@@ -36,8 +36,8 @@ struct TlsWire : TwoNodes {
 
   void attach(side& to, wire_ptr wire) {
     view.change([&] { to.wire = wire; });
-    wire->start({[this, &to](std::string frame) {
-                   view.change([&] { to.frames.push_back(std::move(frame)); });
+    wire->start({[this, &to](std::string_view frame) {
+                   view.change([&] { to.frames.emplace_back(frame); });
                  },
                  [this, &to](ec reason) { view.change([&] { to.closed = reason; }); }});
   }

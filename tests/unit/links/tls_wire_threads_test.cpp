@@ -125,7 +125,7 @@ TEST_P(TlsWireThreads, SendTheRestOnceAPeerReadsThatHasLongNotDoneSo) {
 TEST_P(TlsWireThreads, AnswerOnTheThreadThatReadsHoweverMuchWaits) {
   constexpr int frames = 400;
   start(here);
-  there.wire->start({[this](const std::string&) {
+  there.wire->start({[this](std::string_view) {
                        for (int i = 0; i < frames; ++i)
                          there.wire->send(std::make_shared<const std::string>(frame_of(0, i)));
                      },

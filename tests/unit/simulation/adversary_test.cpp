@@ -22,7 +22,7 @@ protected:
   Adversary() {
     EXPECT_TRUE(network.wires("b").listen([this](links::wire_ptr made) {
       b = std::move(made);
-      b->start({[this](std::string frame) { heard.push_back(std::move(frame)); },
+      b->start({[this](std::string_view frame) { heard.emplace_back(frame); },
                 [this](ec reason) { closed.push_back(reason); }});
     }));
     EXPECT_TRUE(network.bulk("b").serve([this](const node_id&, links::bulk_message request,
@@ -37,7 +37,7 @@ protected:
       dialed.push_back(made ? ec{} : made.error());
       if (!made) return;
       a = *made;
-      a->start({[](std::string) {}, [](ec) {}});
+      a->start({[](std::string_view) {}, [](ec) {}});
     });
     loop.run_until(loop.now() + 10ms);
   }

@@ -21,7 +21,7 @@ struct listener {
 
   void take(links::wire_ptr made) {
     wire = std::move(made);
-    wire->start({[this](std::string frame) { heard.push_back(std::move(frame)); },
+    wire->start({[this](std::string_view frame) { heard.emplace_back(frame); },
                  [this](ec reason) { closed.push_back(reason); }});
   }
   bool say(std::string text) {
@@ -182,7 +182,7 @@ std::vector<std::string> history(std::uint64_t seed) {
   };
   std::vector<links::wire_ptr> wires;
   std::ignore = network.wires("b").listen([&](links::wire_ptr made) {
-    made->start({[&](std::string frame) { note("b " + frame); },
+    made->start({[&](std::string_view frame) { note("b " + std::string(frame)); },
                  [&](ec why) { note("b closed " + std::string(to_string(why))); }});
     wires.push_back(made);
   });
@@ -195,7 +195,7 @@ std::vector<std::string> history(std::uint64_t seed) {
     loop.after(i * 3ms, [&, i] {
       network.wires("a").dial("b", [&, i](result<links::wire_ptr> made) {
         if (!made) return note("dial failed");
-        (*made)->start({[](std::string) {}, [&](ec) { note("a closed"); }});
+        (*made)->start({[](std::string_view) {}, [&](ec) { note("a closed"); }});
         for (int f = 0; f < 3; ++f)
           (*made)->send(
               std::make_shared<const std::string>(std::to_string(i) + "." + std::to_string(f)));
