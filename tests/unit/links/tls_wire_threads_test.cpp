@@ -66,9 +66,10 @@ struct TlsWireThreads : TwoNodes, testing::WithParamInterface<bool> {
   }
 
   void start(side& at) {
-    at.wire->start(
-        {[this, &at](const std::string& frame) { view.change([&] { hear(at, frame); }); },
-         [this, &at](ec reason) { view.change([&] { at.closed = reason; }); }});
+    at.wire->start({[this, &at](std::string_view frame) {
+                      view.change([&] { hear(at, std::string(frame)); });
+                    },
+                    [this, &at](ec reason) { view.change([&] { at.closed = reason; }); }});
   }
 
   /// Until they have sent `frames` each, or the wire refuses.
