@@ -4,11 +4,11 @@ execute_process(COMMAND ${own_network} true RESULT_VARIABLE own_network_refused 
 set(environment DUNLIN_BINARY=$<TARGET_FILE:dunlin> DUNLIN_CHECK=$<TARGET_FILE:dunlin-check> DUNLIN_BUILD=${PROJECT_BINARY_DIR}
   DUNLIN_OVERLOAD=$<TARGET_FILE:dunlin-overload> PYTHONDONTWRITEBYTECODE=1)
 
-# process_tests(NAME… [QUICK] [LONG] [FIXED_PORTS] [SERIAL] [SLOTS n]): NAME is FILE or FILE.PART, for test_FILE.py.
-# QUICK: tools/test --quick runs them. LONG: they start early. SERIAL: nothing runs beside them.
+# process_tests(NAME… [QUICK|EXTENDED] [LONG] [FIXED_PORTS] [SERIAL] [SLOTS n]): NAME is FILE or FILE.PART, for test_FILE.py.
+# QUICK: tools/test --quick runs them. EXTENDED: only tools/test --all does. LONG: they start early. SERIAL: nothing runs beside them.
 # SLOTS: each takes so many of the five slots of tools/test, because it needs the processor.
 function(process_tests)
-  cmake_parse_arguments(ARG "QUICK;LONG;FIXED_PORTS;SERIAL" "SLOTS" "" ${ARGN})
+  cmake_parse_arguments(ARG "QUICK;EXTENDED;LONG;FIXED_PORTS;SERIAL" "SLOTS" "" ${ARGN})
   set(properties RUN_SERIAL ${ARG_SERIAL} TIMEOUT 700 SKIP_RETURN_CODE 77)
   set(wrapper "")
   if(ARG_FIXED_PORTS AND own_network_refused)
@@ -27,6 +27,9 @@ function(process_tests)
   set(labels process)
   if(NOT ARG_QUICK)
     list(APPEND labels slow)
+  endif()
+  if(ARG_EXTENDED)
+    list(APPEND labels extended)
   endif()
   foreach(name ${ARG_UNPARSED_ARGUMENTS})
     string(REGEX MATCH "^([^.]+)\\.?(.*)" name ${name})
@@ -52,7 +55,8 @@ process_tests(admin_tls remote)
 process_tests(classes tenants QUICK LONG)
 process_tests(topology_edits replaced_disks hosts coherence access full_disk bad_input operators discovery regions renewal honest_status
   guards alerts compatibility web_identity sign_in pools jobs clock damage restart_and_drain tools library.Library.test_installed)
-process_tests(shell serve served_secrets moves operations disasters site_loss slow_disks events LONG)
+process_tests(shell serve served_secrets operations slow_disks events LONG)
+process_tests(moves disasters site_loss one_day EXTENDED LONG)
 
 # These use the ports of a released cluster or of laptop.toml.
 process_tests(first_object backup QUICK FIXED_PORTS)
@@ -63,9 +67,10 @@ process_tests(kms declarations settings)
 process_tests(threads SLOTS 2)
 process_tests(read_costs own_balancers)
 process_tests(watch)
-process_tests(kubernetes one_day LONG)
+process_tests(kubernetes LONG)
 process_tests(disk_codes LONG SLOTS 2)
-process_tests(archives folders released_growth upgrade FIXED_PORTS)
+process_tests(folders released_growth upgrade FIXED_PORTS)
+process_tests(archives EXTENDED FIXED_PORTS)
 file(GLOB stored RELATIVE ${PROJECT_SOURCE_DIR}/tests/released CONFIGURE_DEPENDS ../released/*/*.tar.zst)
 list(TRANSFORM stored REPLACE "(.+)/([^.]+).+" "released_data.ReleasedData.test_\\1_\\2")
 set(oldest_and_newest released_data.ReleasedData.test_8d01fb8_cluster released_data.ReleasedData.test_7ad60dcb_cluster)
@@ -74,16 +79,18 @@ process_tests(${oldest_and_newest} QUICK FIXED_PORTS)
 process_tests(${stored} FIXED_PORTS)
 
 # Chromium, a Linux guest under emulation, or a client that never pauses keeps a core busy.
-process_tests(console console_buckets console_tasks machines nfs.Applications nfs_clients.Spreading LONG SLOTS 2)
+process_tests(console console_buckets console_tasks LONG SLOTS 2)
+process_tests(machines nfs.Applications nfs_clients.Spreading EXTENDED LONG SLOTS 2)
 process_tests(snapshots LONG SLOTS 2)
 process_tests(nfs_access.Access nfs_access.Defaults SLOTS 2)
 process_tests(nfs_clients.Identity nfs_clients.Versions SLOTS 2)
 # These also have deadlines of a few seconds, so they never run beside each other.
 process_tests(kill_a_node QUICK SLOTS 3)
-process_tests(trial region_cut balance SLOTS 3)
+process_tests(trial region_cut balance EXTENDED SLOTS 3)
 # These judge a rate or a short duration.
 process_tests(nfs_state SLOTS 2)
-process_tests(overload roles nfs.Failover SERIAL)
+process_tests(roles nfs.Failover SERIAL)
+process_tests(overload EXTENDED SERIAL)
 
 dunlin_test(test_embedded LEAN SOURCES embedded_test.cpp LINK dunlin::dunlin)
 dunlin_test(test_fixture LEAN SOURCES fixture_test.cpp LINK dunlin::testing)

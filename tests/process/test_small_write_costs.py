@@ -115,7 +115,7 @@ class HangingDisk(unittest.TestCase):
         library, hangs, has_hung = folder / "hanging_disk.so", folder / "hangs", folder / "has_hung"
         subprocess.run(["cc", "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=HANGING_DISK, text=True, check=True)
         wrapper = ["env", f"LD_PRELOAD={library}", f"HANGS={hangs}", f"HAS_HUNG={has_hung}", f"HANGING_FOLDER={hanging_folder}",
-                 "ASAN_OPTIONS=verify_asan_link_order=0"]
+                   "ASAN_OPTIONS=verify_asan_link_order=0"]
         cluster, _ = started(self, 3, wrap=lambda name: wrapper if name == "n1" else [])
         self.addCleanup(hangs.unlink, missing_ok=True)
         s3 = cluster.s3("n2")

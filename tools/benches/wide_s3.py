@@ -68,8 +68,9 @@ class Store:
             raise RuntimeError(f"GET {path} has returned other bytes")
 
     def list_at_least(self, count: int, element: str, bucket: str, query: dict) -> None:
-        if self.send("GET", bucket, query)[1].count(f"<{element}>".encode()) < count:
-            raise RuntimeError(f"a listing has fewer than {count} times {element}")
+        listing = self.send("GET", bucket, query)[1]
+        if (found := listing.count(f"<{element}>".encode())) < count:
+            raise RuntimeError(f"a listing of {self.own.host} has {found} times {element} instead of {count}: {listing[:500]!r}")
 
     def upload(self, path: str, parts: int, send_part: Callable[[dict, int], str]) -> None:
         upload = element_of(self.send("POST", path, {"uploads": ""})[1], "UploadId")
