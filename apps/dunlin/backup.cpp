@@ -225,8 +225,9 @@ int verify_backups(const archive_arguments& where) {
         "{} of {} files cannot be used. Move the damaged ones aside, and the next backup "
         "rewrites all that the cluster still has",
         found.damaged, found.files));
-  std::cout << fmt::format("{} backups are intact: {} files, {} of objects\n", found.backups,
-                           found.files, amount(found.bytes));
+  std::cout << fmt::format(
+      "{} backups are intact: {} files, with all small objects and {} of large ones\n",
+      found.backups, found.files, amount(found.bytes));
   return done;
 }
 
