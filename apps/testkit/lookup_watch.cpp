@@ -93,16 +93,19 @@ void lookup_watch::judge(time now, const cache& where, const cache_served& what)
         what.waited.count(), what.answer.from_cache ? ", held" : ", fetched",
         what.answer.confirmed ? ", confirmed" : "", wrong));
   };
-  auto& before = said_[{where, what.key}];
-  if (contradicts(said, before))
-    tell(fmt::format("it had said record {}, none {}", before.present, before.absent));
-  merge(before, said);
   const auto asked = now - what.waited;
   const auto bound = (what.answer.confirmed ? 0ms : what.bound) + rounding;
   const auto& facts = facts_[{where.type, what.key}];
   // The first that it lacks: it lacks all after that, too.
   const auto lacked = std::partition_point(
       facts.begin(), facts.end(), [&](const fact& one) { return !contradicts(said, one.what); });
+  // A leased item is served when its confirmation returns. Another read may overtake it meanwhile.
+  const auto is_overtaken = what.answer.from_cache && what.answer.confirmed && what.waited > 0ms &&
+                            lacked != facts.end() && lacked->since >= asked;
+  auto& before = said_[{where, what.key}];
+  if (contradicts(said, before) && !is_overtaken)
+    tell(fmt::format("it had said record {}, none {}", before.present, before.absent));
+  merge(before, said);
   if (lacked != facts.end()) {
     oldest_ = std::max(oldest_, asked - lacked->since);
     if (asked - lacked->since > bound)

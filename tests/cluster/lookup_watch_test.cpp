@@ -23,6 +23,7 @@ protected:
     cache_served what{"k", {}, waited, bound};
     what.answer.tick = tick;
     what.answer.confirmed = confirmed;
+    what.answer.from_cache = from_cache;
     if (present) what.answer.record = std::make_shared<v1::CachedRecord>();
     watch.observe(now, {node, life, 1, "bucket"}, what);
   }
@@ -41,7 +42,7 @@ protected:
   std::size_t mistakes() const { return watch.mistakes().size(); }
 
   ms now = 10s, bound = 1s;
-  bool confirmed = false;
+  bool confirmed = false, from_cache = false;
   lookup_watch watch;
 };
 
@@ -53,6 +54,19 @@ TEST_F(LookupWatch, TicksOfOneCacheMustNotGoBack) {
   EXPECT_EQ(mistakes(), 1u);
   served("a", 5, true, 1ms, 2);  // a new life begins anew
   EXPECT_EQ(mistakes(), 1u);
+}
+
+TEST_F(LookupWatch, AReadMayBeOvertakenOnlyWhileItWaitsForItsConfirmation) {
+  confirmed = from_cache = true;
+  served("a", 7);
+  now += 2ms;
+  served("a", 6, true, 3ms);
+  EXPECT_EQ(mistakes(), 0U);
+  served("a", 6, true, 1ms);
+  EXPECT_EQ(mistakes(), 1U);
+  from_cache = false;
+  served("a", 6, true, 3ms);
+  EXPECT_EQ(mistakes(), 2U);
 }
 
 TEST_F(LookupWatch, AReplyOfAnEarlierTickIsStaleOnlyIfItsContentDiffers) {
