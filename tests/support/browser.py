@@ -88,9 +88,11 @@ class Browser:
         self.click(label, within)
         self.fill(**values)
         self.click(label, "//dialog")
-        outcome = "dialog > div > pre, dialog [role=alert]"
-        self.until(f"{label} ends", lambda: not self.find("dialog") or self.find(outcome))
-        text = "".join(one.text for one in self.find(outcome))
+        # One script, because the page may replace the dialog between two calls.
+        text, = self.until(f"{label} ends", lambda: self.run("""
+            const outcome = [...document.querySelectorAll('dialog > div > pre, dialog [role=alert]')];
+            const hasEnded = outcome.length || !document.querySelector('dialog');
+            return hasEnded ? [outcome.map(one => one.innerText.trim()).join('')] : null"""))
         self.run("document.querySelector('dialog')?.close()")
         self.until("the dialog closes", lambda: not self.find("dialog"))
         return text
