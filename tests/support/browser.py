@@ -13,7 +13,8 @@ from tests.support.cluster import wait_for
 class Browser:
     def __init__(self, downloads):
         options = webdriver.ChromeOptions()
-        options.binary_location = shutil.which("chromium-headless-shell")
+        # Debian's wrapper in /usr/bin does not exec the browser, which would then outlive the driver.
+        options.binary_location = shutil.which("chromium-headless-shell", path=f"/usr/lib/chromium:{os.environ['PATH']}")
         for flag in ["headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking", "disable-component-update",
                      "disable-sync", "disable-dev-shm-usage", "no-proxy-server",
                      "host-resolver-rules=MAP store.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
