@@ -143,7 +143,7 @@ task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Prec
   auto& put = *command.mutable_put_object();
   put.set_bucket_id(c.bucket.id());
   put.set_key(c.where.key);
-  auto* body = record.release_body();  // No caller needs it again.
+  auto* body = record.release_body();  // The returned record has no body.
   *put.mutable_record() = record;
   put.mutable_record()->set_allocated_body(body);
   if (!empty(wanted) || wanted.unless_buried()) *put.mutable_precondition() = std::move(wanted);

@@ -331,7 +331,7 @@ bool byte_stream::write_now(std::string_view bytes) {
     output_.append(bytes.substr(send_some(bytes)));
     return output_.empty();
   }
-  // Several records leave together, in one system call.
+  // A single record is sent without a copy. Several are collected for one system call.
   if (!encrypt(bytes.data(), bytes.size(), bytes.size() <= record_plain_bytes)) return false;
   if (!output_.empty()) output_.erase(0, send_some(output_));
   return output_.empty();
