@@ -50,7 +50,7 @@ if(DUNLIN_CCACHE)
   # ccache needs this sloppiness, and one option of each compiler, to cache a file that uses a precompiled header.
   # GCC recognizes a file with `#pragma once` in such a header by its exact bytes. ccache must therefore compare the files
   # themselves (CCACHE_DEPEND): the preprocessor's output stays the same when only a comment changes.
-  set(settings CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime)
+  set(settings CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime)
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
     # clang's precompiled headers contain absolute paths, so two checkouts must not share them.
     list(APPEND settings CCACHE_BASEDIR=)
