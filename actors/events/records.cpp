@@ -8,6 +8,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
+#include <boost/locale/encoding_utf.hpp>
 
 namespace dunlin::events {
 namespace {
@@ -20,10 +21,32 @@ std::string encoded_key(const std::string& key) {
   return text;
 }
 
+/// JSON can hold only UTF-8, but a key or a header may have any bytes.
+std::string as_utf8(const std::string& bytes) {
+  const auto is_valid = boost::locale::conv::utf_to_utf<char>(bytes) == bytes;
+  return is_valid ? bytes : plain_text::percent_encoded(bytes, " /");
+}
+
+/// MinIO's consumers expect the names as Go writes headers, such as X-Amz-Meta-Taken-At.
+json::object metadata_of(const Event& event) {
+  json::object made;
+  if (!event.content_type().empty()) made["content-type"] = as_utf8(event.content_type());
+  for (const auto& one : event.user_metadata()) {
+    auto name = "X-Amz-Meta-" + one.name();
+    for (std::size_t at = 1; at < name.size(); ++at)
+      if (name[at - 1] == '-') name[at] = std::toupper(name[at], std::locale::classic());
+    made[name] = as_utf8(one.value());
+  }
+  return made;
+}
+
 json::object object_of(const Event& event) {
   json::object made{{"key", encoded_key(event.key())}};
   if (event.kind() <= COMPLETION || event.kind() >= TRANSITION) made["size"] = event.size();
   if (event.kind() <= COMPLETION || event.kind() >= TAGS_PUT) made["eTag"] = event.etag();
+  if (!event.content_type().empty()) made["contentType"] = as_utf8(event.content_type());
+  if (auto metadata = metadata_of(event); !metadata.empty())
+    made["userMetadata"] = std::move(metadata);
   if (event.has_version())
     made["versionId"] = event.version() == 0 ? "null" : fmt::format("{:016x}", event.version());
   if (!event.foreign_version().empty()) made["versionId"] = event.foreign_version();
@@ -62,13 +85,15 @@ std::string record_of(const Event& event, const std::string& region, const std::
       R"("requestParameters":{{"sourceIPAddress":{}}},)"
       R"("responseElements":{{"x-amz-request-id":{},"x-amz-id-2":{}}},)"
       R"("s3":{{"s3SchemaVersion":"1.0","configurationId":{},)"
-      R"("bucket":{{"name":{},"ownerIdentity":{{"principalId":{}}},"arn":{}}},"object":{}}}{}}}]}})",
+      R"("bucket":{{"name":{},"ownerIdentity":{{"principalId":{}}},"arn":{}}},"object":{}}}{}}}],)"
+      R"("EventName":"s3:{}","Key":{}}})",
       record_version_of(event.kind()), text(region), plain_text::iso_time(event.time_ms()),
       name_of(event.kind()), text(by_service ? service : event.cause().principal()),
       text(by_service ? service : event.cause().address()), text(event.request()), text(host),
       text(event.rule()), text(event.bucket()), text(event.owner()),
       text("arn:aws:s3:::" + event.bucket()), json::serialize(object_of(event)),
-      replication_data_of(event));
+      replication_data_of(event), name_of(event.kind()),
+      text(as_utf8(event.bucket() + '/' + event.key())));
 }
 
 json::object notice_of(const Event& event) {

@@ -79,6 +79,12 @@ std::vector<action> all_actions() {
 
       {"CreateGroup", about::new_holder, create_holder, {"GroupName", "Path"}, true, holder::group},
       {"GetGroup", about::holder, get_group, paged({"GroupName"}), true, holder::group},
+      {"UpdateGroup",
+       about::holder,
+       update_group,
+       {"GroupName", "NewGroupName", "NewPath"},
+       false,
+       holder::group},
       {"AddUserToGroup",
        about::holder,
        add_user_to_group,
@@ -126,6 +132,9 @@ std::vector<action> all_actions() {
       {"ListPolicies", about::policies, list_policies,
        paged({"Scope", "OnlyAttached", "PathPrefix", "PolicyUsageFilter"})},
       {"DeletePolicy", about::policy, delete_policy, {"PolicyArn"}, false},
+      {"ListEntitiesForPolicy", about::policy, list_entities_for_policy,
+       paged({"PolicyArn", "EntityFilter", "PathPrefix", "PolicyUsageFilter"})},
+      {"GetAccountSummary", about::holders, get_account_summary, {}},
       {"CreatePolicyVersion",
        about::policy,
        create_policy_version,
@@ -197,6 +206,11 @@ std::vector<action> all_actions() {
 std::span<const action> actions() {
   static const auto all = all_actions();
   return all;
+}
+
+const action* action_named(std::string_view name) {
+  const auto found = std::ranges::find(actions(), name, &action::name);
+  return found == actions().end() ? nullptr : &*found;
 }
 
 }  // namespace dunlin::iam

@@ -34,6 +34,10 @@ struct action {
   policy::holder kind = policy::holder::user;
 };
 std::span<const action> actions();
+const action* action_named(std::string_view name);
+
+/// Checks the parameters and the caller's rights, runs the action, and returns its XML reply.
+task<std::string> perform(call& at, const action& chosen);
 
 // users.cpp
 task<void> create_holder(call& at);
@@ -43,12 +47,17 @@ task<void> delete_holder(call& at);
 
 // update_user.cpp
 task<void> update_user(call& at);
+/// Returns a call whose name and Path are the new ones, so that they follow the rules of creation.
+call with_new_name_and_path(const call& at, const v1::UserRecord& holder);
+/// As with AWS, the caller needs the right for the new ARN too.
+task<void> expect_right_to_rename(call& at, const v1::UserRecord& holder, const call& wanted);
 
 // groups.cpp
 task<void> get_group(call& at);
 task<void> add_user_to_group(call& at);
 task<void> remove_user_from_group(call& at);
 task<void> list_groups_for_user(call& at);
+task<void> update_group(call& at);
 
 // roles.cpp
 /// What the parameters say of a role that is made or changed.
@@ -68,6 +77,8 @@ task<void> create_policy(call& at);
 task<void> get_policy(call& at);
 task<void> list_policies(call& at);
 task<void> delete_policy(call& at);
+task<void> list_entities_for_policy(call& at);
+task<void> get_account_summary(call& at);
 
 // policy_versions.cpp
 task<void> create_policy_version(call& at);

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <string>
 
 namespace dunlin::iam {
@@ -83,11 +84,10 @@ void write_version(s3::xml_writer& xml, std::string_view element, const v1::Poli
   xml.close();
 }
 
-task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
-  const auto page = read_page(at);
-  std::map<std::string, v1::UserRecord> found;
-  std::vector<std::string> names;
-  auto after = std::max(page.after, policy::stored_name(kind, "", at.account));
+task<holder_map> find_holders(call& at, policy::holder kind, holder_filter wanted,
+                              std::string after, std::size_t most) {
+  holder_map found;
+  after = std::max(after, policy::stored_name(kind, "", at.account));
   const auto is_in_range = [&](const std::string& name) {
     return name == policy::stored_name(kind, policy::plain_name(name), at.account);
   };
@@ -97,16 +97,19 @@ task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
     query.mutable_list_users()->set_items_max(listed_at_once);
     const auto reply = co_await ask_root(at, std::move(query));
     s3::expect_ok(reply.status());
-    for (const auto& one : reply.users()) {
-      if (!is_in_range(one.name()) || !wanted(one)) continue;
-      found[one.name()] = one;
-      names.push_back(one.name());
-    }
+    for (const auto& one : reply.users())
+      if (is_in_range(one.name()) && wanted(one)) found[one.name()] = one;
     after = reply.next_after();
-    more = reply.truncated() && names.size() <= page.items_max && is_in_range(after);
+    more = reply.truncated() && found.size() <= most && is_in_range(after);
   }
-  write_names(at, names, std::string(title_of(kind)) + "s",
-              [&](const std::string& name) { write_holder(at.xml, "member", found[name]); });
+  co_return found;
+}
+
+task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
+  const auto page = read_page(at);
+  const auto found = co_await find_holders(at, kind, std::move(wanted), page.after, page.items_max);
+  write_names(at, std::views::keys(found), std::string(title_of(kind)) + "s",
+              [&](const std::string& name) { write_holder(at.xml, "member", found.at(name)); });
 }
 
 }  // namespace dunlin::iam

@@ -4,6 +4,7 @@
 #include "actors/management/call.hpp"
 
 #include <functional>
+#include <map>
 #include <string_view>
 
 namespace dunlin::iam {
@@ -20,8 +21,12 @@ void write_tag(s3::xml_writer& xml, const v1::Header& tag);
 /// who made it.
 void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key);
 
-/// The page that is asked for, full unless it is the last, of those that `wanted` takes.
 using holder_filter = std::function<bool(const v1::UserRecord&)>;
+using holder_map = std::map<std::string, v1::UserRecord>;  ///< by stored name
+/// Returns all that come behind the stored name `after`, or more than `most`.
+task<holder_map> find_holders(call& at, policy::holder kind, holder_filter wanted,
+                              std::string after = {}, std::size_t most = SIZE_MAX);
+/// The page that is asked for, full unless it is the last, of those that `wanted` takes.
 task<void> write_holders(call& at, policy::holder kind, holder_filter wanted);
 
 /// "v1" …

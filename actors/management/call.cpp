@@ -221,6 +221,37 @@ task<v1::QueryReply> ask_root(call& at, v1::PartitionQuery query) {
   co_return reply;
 }
 
+task<std::optional<std::string>> policy_in_any_case(call& at, std::string name) {
+  v1::PartitionQuery query;
+  query.mutable_get_policy()->set_name(std::move(name));
+  query.mutable_get_policy()->set_any_case(true);
+  const auto found = co_await ask_root(at, std::move(query));
+  co_return found.policies().empty() ? std::nullopt : std::optional(found.policies(0).name());
+}
+
+task<void> use_stored_names(call& at, bool creates) {
+  const auto value_of = [&](std::string_view name) -> std::string& {
+    return std::ranges::find(at.parameters, name, &s3::parameter::name)->value;
+  };
+  for (const auto kind : {policy::holder::user, policy::holder::group, policy::holder::role}) {
+    if (!at.find(name_parameter(kind)) || (creates && kind == at.kind)) continue;
+    v1::PartitionQuery query;
+    query.mutable_get_user()->set_name(holder_name(at, kind));
+    query.mutable_get_user()->set_any_case(true);
+    const auto found = co_await ask_root(at, std::move(query));
+    if (!found.has_user()) continue;
+    value_of(name_parameter(kind)) = policy::plain_name(found.user().name());
+    const auto* given = at.find("PolicyName");
+    const auto& own = found.user().inline_policies();
+    if (!given || std::ranges::contains(own, *given)) continue;
+    for (const auto& name : own)
+      if (s3::lower(name) == s3::lower(*given)) value_of("PolicyName") = name;
+  }
+  if (!at.find("PolicyArn")) co_return;
+  if (const auto name = co_await policy_in_any_case(at, policy_of_arn(at)))
+    value_of("PolicyArn") = policy::policy_arn(*name);
+}
+
 task<v1::QueryReply> get_user(call& at, std::string name) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(name);

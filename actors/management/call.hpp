@@ -21,7 +21,8 @@ using s3::task;
 inline constexpr std::size_t user_name_bytes_max = 64;
 inline constexpr std::size_t policy_name_bytes_max = 128;
 inline constexpr std::size_t group_name_bytes_max = 120;  ///< as it is stored it has 128 at most
-inline constexpr std::uint32_t listed_at_once = 1000;     ///< by the root partition
+inline constexpr int groups_of_user_max = 10;
+inline constexpr std::uint32_t listed_at_once = 1000;  ///< by the root partition
 
 struct call {
   s3::context& c;
@@ -100,6 +101,12 @@ void write_names(call& at, const Names& names, std::string_view list, Write writ
 // ---- the root partition ----
 
 task<v1::QueryReply> ask_root(call& at, v1::PartitionQuery query);
+
+/// Returns the stored name of the managed policy that has this name in any case.
+task<std::optional<std::string>> policy_in_any_case(call& at, std::string name);
+/// Gives the names in the parameters the case with which they are stored, so that the check of
+/// rights sees the true ARN. `creates`: the name of call::kind is a new one.
+task<void> use_stored_names(call& at, bool creates);
 
 /// Linearizable reads. Throw NoSuchEntity.
 task<v1::QueryReply> get_user(call& at, std::string name);

@@ -77,6 +77,10 @@ failure to_iam(failure what) {
                                    [&](const known_error& one) { return one.code == what.code; });
   const auto* found = std::find_if(translations.begin(), translations.end(),
                                    [&](const translation& one) { return one.from == what.code; });
+  // An error of IAM has no further elements.
+  for (const auto& [name, value] : what.details)
+    if (name == "StringToSign" || name == "CanonicalRequest")
+      what.message.append("\n\nThe ").append(name).append(" should have been\n").append(value);
   if (found != translations.end()) return error(found->to, std::move(what.message));
   if (known != known_errors.end()) return what;
   // Of the request's form: too long a body, a bad escape, no length.

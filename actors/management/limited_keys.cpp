@@ -18,11 +18,21 @@ namespace dunlin::iam {
 namespace {
 
 constexpr std::size_t given_key_bytes_max = 128, given_secret_bytes_min = 8,
-                      given_secret_bytes_max = 160, time_bytes_max = 64;
+                      given_secret_bytes_max = 160, time_bytes_max = 64, label_bytes_max = 1024;
+
+std::string label_given(const call& at, std::string_view name) {
+  auto label = at.find(name) ? text(at, name, label_bytes_max) : "";
+  if (!s3::valid_utf8(label) ||
+      std::ranges::any_of(label, [](char one) { return one >= 0 && one < ' '; }))
+    throw error("ValidationError", "The " + std::string(name) + " must be one line of UTF-8.");
+  return label;
+}
 
 v1::KeyLimits limits_given(const call& at) {
   v1::KeyLimits limits;
   limits.set_active(true);
+  limits.set_name(label_given(at, "Name"));
+  limits.set_description(label_given(at, "Description"));
   if (at.find("PolicyDocument")) limits.set_policy(policy_document(at));
   if (!at.find("Expiration")) return limits;
   const auto time = policy::parse_iso_time(text(at, "Expiration", time_bytes_max));
@@ -60,11 +70,14 @@ task<void> create_limited_access_key(call& at) {
   at.xml.close();
 }
 
-v1::CreateAccessKey key_given(const call& at) {
+/// Without SecretAccessKey, a key that the user has keeps its secret.
+v1::CreateAccessKey key_given(const call& at, const v1::AccessKeyRecord* held) {
   v1::CreateAccessKey wanted;
   wanted.set_user(user_name(at));
   wanted.set_access_key(checked_name(at, "AccessKeyId", given_key_bytes_max));
-  wanted.set_secret(text(at, "SecretAccessKey", given_secret_bytes_max));
+  wanted.set_secret(held && !at.find("SecretAccessKey")
+                        ? s3::secret_of(at.c, *held)
+                        : text(at, "SecretAccessKey", given_secret_bytes_max));
   if (wanted.secret().size() < given_secret_bytes_min ||
       !std::ranges::all_of(wanted.secret(), [](char one) { return one > ' ' && one <= '~'; }))
     throw error("ValidationError",
@@ -74,7 +87,8 @@ v1::CreateAccessKey key_given(const call& at) {
                 "The SecretAccessKey must not have the form of a sealed secret.");
   const auto is_inactive = flag(at, "Inactive");
   // Only a limited key can be created inactive, so that it never works for a moment.
-  if (is_inactive || flag(at, "Limited") || at.find("PolicyDocument") || at.find("Expiration")) {
+  if (is_inactive || flag(at, "Limited") || at.find("PolicyDocument") || at.find("Expiration") ||
+      at.find("Name") || at.find("Description")) {
     *wanted.mutable_limits() = limits_given(at);
     wanted.mutable_limits()->set_active(!is_inactive);
   }
@@ -90,13 +104,12 @@ bool is_as_wanted(const call& at, const v1::AccessKeyRecord& held,
 
 /// It can be repeated. It replaces a different key of that id and user, unless `Keep` is true.
 task<void> import_access_key(call& at) {
-  if (!at.c.root_user)
-    throw error("AccessDenied", "Only the root user may choose the id and secret of a key.");
-  const auto wanted = key_given(at);
   const auto keeps = flag(at, "Keep");
-  const auto user = co_await user_with_policies(at, wanted.user());
+  const auto user = co_await user_with_policies(at, user_name(at));
   const auto& all = user.access_keys();
-  const auto held = std::ranges::find(all, wanted.access_key(), &v1::AccessKeyRecord::access_key);
+  const auto held = std::ranges::find(all, text(at, "AccessKeyId", given_key_bytes_max),
+                                      &v1::AccessKeyRecord::access_key);
+  const auto wanted = key_given(at, held == all.end() ? nullptr : &*held);
   if (held != all.end() && is_as_wanted(at, *held, wanted)) {
     at.xml.open("AccessKey");
     write_key(at.xml, *held);
@@ -123,12 +136,12 @@ void add_limited_key_actions(std::vector<action>& all) {
   all.push_back({"CreateLimitedAccessKey",
                  about::self,
                  create_limited_access_key,
-                 {"UserName", "PolicyDocument", "Expiration"}});
+                 {"UserName", "PolicyDocument", "Expiration", "Name", "Description"}});
   all.push_back({"ImportAccessKey",
                  about::holder,
                  import_access_key,
                  {"UserName", "AccessKeyId", "SecretAccessKey", "PolicyDocument", "Expiration",
-                  "Limited", "Inactive", "Keep"}});
+                  "Name", "Description", "Limited", "Inactive", "Keep"}});
 }
 
 void expect_open_to_key(const call& at, const action& chosen) {
@@ -137,13 +150,15 @@ void expect_open_to_key(const call& at, const action& chosen) {
   if (chosen.name == "GetCallerIdentity" || chosen.name == "GetSessionToken" ||
       chosen.name == "GetFederationToken")
     return;
-  throw error("AccessDenied", "An access key with a policy or an expiry of its own cannot call " +
-                                  chosen.name + ".");
+  throw error("AccessDenied",
+              "A limited key, such as a service account, cannot call " + chosen.name + ".");
 }
 
 void write_limits(s3::xml_writer& xml, const v1::AccessKeyRecord& key) {
   if (!key.has_limits()) return;
   xml.boolean("Limited", true);
+  if (!key.limits().name().empty()) xml.text("Name", key.limits().name());
+  if (!key.limits().description().empty()) xml.text("Description", key.limits().description());
   if (const auto& policy = key.limits().policy(); !policy.empty())
     xml.text("PolicyDocument", s3::percent_encode(policy, false));
   if (const auto end = key.limits().expires_ms(); end != 0)

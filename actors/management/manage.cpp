@@ -3,6 +3,7 @@
 #include "actors/management/actions.hpp"
 #include "actors/management/key_use.hpp"
 #include "actors/management/limited_keys.hpp"
+#include "actors/management/minio/admin_api.hpp"
 #include "actors/management/recording.hpp"
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/audit/recording.hpp"
@@ -49,9 +50,7 @@ void check_parameters(const call& at, const action& chosen) {
 
 const action* find_action(const call& at) {
   const auto* name = at.find("Action");
-  for (const auto& each : actions())
-    if (name && each.name == *name) return &each;
-  return nullptr;
+  return name ? action_named(*name) : nullptr;
 }
 
 const action& action_of(const call& at, const service& at_service) {
@@ -133,6 +132,9 @@ task<void> authorize(call& at, const action& chosen) {
     own = owner == at.c.user;
   }
   std::vector<s3::permission> all(1, wanted);
+  if (chosen.name == "ImportAccessKey") all.emplace_back(wanted).action = "iam:CreateAccessKey";
+  if (chosen.name == "ImportAccessKey" && !flag(at, "Keep"))
+    all.emplace_back(wanted).action = "iam:DeleteAccessKey";
   // Tags may decide rights, so who makes something needs the right to tag it.
   const auto tagging = "iam:Tag" + chosen.name.substr(std::string_view("Create").size());
   if (chosen.name.starts_with("Create") && !tags_given(at).empty())
@@ -182,23 +184,8 @@ task<void> serve(s3::context& c, s3::recorded_call& recorded) {
   at.account = c.account();
   // Sessions are stored nowhere, so any region makes them, also one that is cut off.
   if (&at_service == &of_iam && s3::has_a_home(c)) throw s3::elsewhere(c.regions->world().home());
-  const auto& chosen = action_of(at, at_service);
-  at.kind = chosen.kind;
-  check_parameters(at, chosen);
-  co_await authorize(at, chosen);
-  at.xml.open_root(chosen.name + "Response", at_service.name_space);
-  if (chosen.has_result) at.xml.open(chosen.name + "Result");
-  co_await chosen.run(at);
-  if (chosen.has_result) at.xml.close();
-  at.xml.open("ResponseMetadata");
-  at.xml.text("RequestId", c.request().id);
-  at.xml.close();
-  at.xml.close();
-  std::vector<http::header> headers;
-  headers.push_back({"Content-Type", "text/xml"});
-  auto document = at.xml.take();
-  note_granted_key(at, document);
-  co_await s3::answer(c, 200, std::move(headers), std::move(document));
+  auto document = co_await perform(at, action_of(at, at_service));
+  co_await s3::answer(c, 200, {{"Content-Type", "text/xml"}}, std::move(document));
 }
 
 s3::refusal error_answer(const failure& what, const std::string& request_id, const service& from) {
@@ -215,7 +202,27 @@ s3::refusal error_answer(const failure& what, const std::string& request_id, con
 
 }  // namespace
 
+task<std::string> perform(call& at, const action& chosen) {
+  at.kind = chosen.kind;
+  check_parameters(at, chosen);
+  co_await use_stored_names(at, chosen.what == about::new_holder);
+  co_await authorize(at, chosen);
+  at.xml.open_root(chosen.name + "Response",
+                   (chosen.what == about::session ? of_sts : of_iam).name_space);
+  if (chosen.has_result) at.xml.open(chosen.name + "Result");
+  co_await chosen.run(at);
+  if (chosen.has_result) at.xml.close();
+  at.xml.open("ResponseMetadata");
+  at.xml.text("RequestId", at.c.request().id);
+  at.xml.close();
+  at.xml.close();
+  auto document = at.xml.take();
+  note_granted_key(at, document);
+  co_return document;
+}
+
 bool is_management_request(const http::request& request) {
+  if (minio::is_admin_request(request)) return true;
   // A bucket that the Host names is listed at the same path.
   if (request.target.starts_with("/?") && (request.method == "GET" || request.method == "POST")) {
     const auto signature = s3::header_text(request, "authorization");
@@ -230,6 +237,7 @@ bool is_management_request(const http::request& request) {
 }
 
 task<s3::outcome> manage(s3::services& world) {
+  if (minio::is_admin_request(world.request())) co_return co_await minio::administer(world);
   s3::context c{world};
   s3::recorded_call recorded{of_iam.name, s3::no_operation.name, audit::category::read};
   auto served = serve(c, recorded);

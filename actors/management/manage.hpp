@@ -7,7 +7,7 @@
 
 namespace dunlin::iam {
 
-/// A POST of a form to "/", which S3 has none of.
+/// A POST of a form to "/", which S3 has none of, or a call of `mc admin`.
 bool is_management_request(const http::request& request);
 
 /// Authenticates, decides, runs the action, answers errors. Never throws.

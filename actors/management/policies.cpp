@@ -2,6 +2,7 @@
 #include "actors/management/answer.hpp"
 #include "actors/management/aws_policies.hpp"
 #include "messages/cache_types.hpp"
+#include "runtime/policy/facts.hpp"
 
 #include <map>
 #include <utility>
@@ -63,6 +64,9 @@ task<void> create_policy(call& at) {
   put.set_must(v1::PutPolicy::CREATE);
   if (at.find("Description")) put.set_description(text(at, "Description", description_bytes_max));
   if (auto given = new_particulars(at)) *put.mutable_particulars() = std::move(*given);
+  if (const auto other = co_await policy_in_any_case(at, name))
+    throw error("EntityAlreadyExists",
+                "Exists already: policy " + std::string(policy::plain_name(*other)) + ".");
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, name});
   auto what = "policy " + std::string(policy::plain_name(name));
@@ -93,6 +97,68 @@ task<void> delete_policy(call& at) {
   items.push_back({cached::policy, name});
   auto what = "delete policy " + std::string(policy::plain_name(name));
   co_await change(at, std::move(command), std::move(items), std::move(what));
+}
+
+task<void> list_entities_for_policy(call& at) {
+  using enum policy::holder;
+  const auto name = policy_of_arn(at);
+  co_await managed_policy(at);
+  const auto page = read_page(at);
+  const auto *only = at.find("EntityFilter"), *usage = at.find("PolicyUsageFilter");
+  const holder_filter has_it = [&](const v1::UserRecord& one) {
+    return std::ranges::contains(one.attached(), name) && has_path(at, one.particulars()) &&
+           !(usage && *usage == "PermissionsBoundary");
+  };
+  holder_map found;
+  for (const auto kind : {user, group, role})
+    if (!only || *only == title_of(kind) || only->ends_with("ManagedPolicy"))
+      found.merge(co_await find_holders(at, kind, has_it, page.after, page.items_max));
+  const auto truncated = found.size() > page.items_max;
+  if (truncated) found.erase(std::next(found.begin(), page.items_max), found.end());
+  for (const auto kind : {user, group, role}) {
+    const std::string title(title_of(kind));
+    at.xml.open("Policy" + title + "s");
+    for (const auto& [stored, one] : found) {
+      if (policy::kind_of(stored) != kind) continue;
+      at.xml.open("member");
+      at.xml.text(title + "Name", policy::plain_name(stored));
+      at.xml.text(title + "Id", policy::unique_id(one));
+      at.xml.close();
+    }
+    at.xml.close();
+  }
+  write_page(at, truncated, truncated ? found.rbegin()->first : "");
+}
+
+task<void> get_account_summary(call& at) {
+  std::map<std::string, std::uint64_t> all{{"AccountAccessKeysPresent", 1},
+                                           {"AccountMFAEnabled", 0},
+                                           {"GroupsPerUserQuota", groups_of_user_max},
+                                           {"MFADevices", 0},
+                                           {"MFADevicesInUse", 0},
+                                           {"Policies", 0},
+                                           {"PolicySizeQuota", policy::user_document_bytes_max},
+                                           {"PolicyVersionsInUse", 0}};
+  for (const auto kind : {policy::holder::user, policy::holder::group, policy::holder::role}) {
+    auto& count = all[std::string(title_of(kind)) + "s"];
+    co_await find_holders(at, kind, [&count](const v1::UserRecord&) {
+      ++count;
+      return false;
+    });
+  }
+  const auto policies = co_await policies_after(at, "", SIZE_MAX);
+  for (const auto& [name, one] : policies) {
+    all["Policies"] += aws_policy(name) ? 0U : 1U;
+    all["PolicyVersionsInUse"] += one.attachments() > 0 ? 1U : 0U;
+  }
+  at.xml.open("SummaryMap");
+  for (const auto& [key, value] : all) {
+    at.xml.open("entry");
+    at.xml.text("key", key);
+    at.xml.number("value", value);
+    at.xml.close();
+  }
+  at.xml.close();
 }
 
 }  // namespace dunlin::iam

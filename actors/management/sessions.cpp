@@ -236,6 +236,33 @@ task<identity::outcome> verified_password(call& at) {
   co_return said;
 }
 
+/// MinIO has no roles. Its clients send no RoleArn, or a placeholder if their SDK insists on one.
+/// What may be the mistyped ARN of a role must not give the caller's own rights.
+bool names_no_role(const call& at) {
+  const auto* given = at.find("RoleArn");
+  const auto arn = given ? s3::lower(*given) : "";
+  return arn.empty() ||
+         (arn.starts_with("arn:") && !arn.contains(":iam:") && !arn.contains("role"));
+}
+
+task<void> assume_own_rights(call& at) {
+  if (at.c.session) throw error("AccessDenied", "AssumeRole without a role needs a long-term key.");
+  if (!tags_given(at).empty()) throw error("ValidationError", "Tags need a RoleArn.");
+  std::vector<s3::permission> wanted(1, s3::permission{"sts:AssumeRole", s3::caller_arn(at.c)});
+  co_await s3::expect_rights(at.c, std::move(wanted), true);
+  v1::Session session;
+  co_await limit_session(at, session);
+  // Only a federated session of the root user is bound by its policies.
+  session.set_federated(!session.policy().empty() || !session.managed_policies().empty());
+  if (session.federated())
+    session.set_name(
+        std::string(policy::plain_name(at.c.user).substr(0, federated_name_bytes_max)));
+  const auto& key = at.c.signed_in.record->user().key();
+  complete_session(at, session, key,
+                   at.find("DurationSeconds") ? seconds_of_user(at) : hour_seconds);
+  write_credentials(at, session, key);
+}
+
 }  // namespace
 
 task<void> get_caller_identity(call& at) {
@@ -278,6 +305,7 @@ task<void> get_federation_token(call& at) {
 }
 
 task<void> assume_role(call& at) {
+  if (names_no_role(at)) co_return co_await assume_own_rights(at);
   if (is_federated(at))
     throw error("AccessDenied", "Keys from GetFederationToken cannot assume a role.");
   auto wanted = role_wish(at, "sts:AssumeRole");

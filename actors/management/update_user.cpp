@@ -10,18 +10,6 @@ namespace dunlin::iam {
 
 namespace {
 
-/// The new parameters follow the rules of those with which a user is created.
-call with_new_name_and_path(const call& at, const v1::UserRecord& user) {
-  call made{.c = at.c, .account = at.account};
-  const auto* name = at.find("NewUserName");
-  const auto* path = at.find("NewPath");
-  made.parameters.push_back(
-      {"UserName", name ? *name : std::string(policy::plain_name(user.name()))});
-  if (path || !user.particulars().path().empty())
-    made.parameters.push_back({"Path", path ? *path : user.particulars().path()});
-  return made;
-}
-
 task<void> expect_no_buckets(call& at, std::string name) {
   v1::PartitionQuery query;
   query.mutable_list_buckets()->set_owner(name);
@@ -34,6 +22,27 @@ task<void> expect_no_buckets(call& at, std::string name) {
 
 }  // namespace
 
+call with_new_name_and_path(const call& at, const v1::UserRecord& holder) {
+  call made{.c = at.c, .kind = at.kind, .account = at.account};
+  const std::string parameter(name_parameter(at.kind));
+  const auto* name = at.find("New" + parameter);
+  const auto* path = at.find("NewPath");
+  made.parameters.push_back(
+      {parameter, name ? *name : std::string(policy::plain_name(holder.name()))});
+  if (path || !holder.particulars().path().empty())
+    made.parameters.push_back({"Path", path ? *path : holder.particulars().path()});
+  return made;
+}
+
+task<void> expect_right_to_rename(call& at, const v1::UserRecord& holder, const call& wanted) {
+  if (at.c.root_user) co_return;
+  std::vector<s3::permission> all(1);
+  all[0].action = at.kind == policy::holder::user ? "iam:UpdateUser" : "iam:UpdateGroup";
+  all[0].resource = policy::user_arn(user_name(wanted), new_path(wanted));
+  all[0].facts = policy::facts_of_resource(holder.particulars());
+  co_await s3::expect_rights(at.c, std::move(all), false);
+}
+
 task<void> update_user(call& at) {
   auto name = user_name(at);
   auto found = co_await user_to_change(at, name);
@@ -42,14 +51,7 @@ task<void> update_user(call& at) {
   const auto wanted = with_new_name_and_path(at, found.user());
   const auto path = new_path(wanted);
   const auto new_name = user_name(wanted);
-  // As with AWS, the caller needs the right for the user's new ARN too.
-  if (!at.c.root_user) {
-    std::vector<s3::permission> all(1);
-    all[0].action = "iam:UpdateUser";
-    all[0].resource = policy::user_arn(new_name, path);
-    all[0].facts = policy::facts_of_resource(found.user().particulars());
-    co_await s3::expect_rights(at.c, std::move(all), false);
-  }
+  co_await expect_right_to_rename(at, found.user(), wanted);
   if (new_name == name && path == found.user().particulars().path()) co_return;
   if (users::history_of(found.user()).names_size() >= users::former_names_max)
     throw error("LimitExceeded",

@@ -120,7 +120,7 @@ void adapt_to(const v1::BucketRecord& bucket, Shipment& shipment, v1::ObjectReco
     choose_kms_key(bucket, shipment.mode(), kms_key_id, version);
     version.set_owner(bucket.owner());
     version.clear_acl();
-    if (!classes::is_colder_tier(version.storage_class())) version.clear_storage_class();
+    if (!classes::is_kept_tier(version.storage_class())) version.clear_storage_class();
   };
   adapt(parts_of, shipment.parcels().empty() ? "" : shipment.parcels(0).kms_key_id());
   for (auto& parcel : *shipment.mutable_parcels())

@@ -93,6 +93,21 @@ v1::CorsRules read_cors(const xml_element& configuration) {
   return all;
 }
 
+v1::CorsRules cors_for(const std::vector<std::string>& origins) {
+  v1::CorsRules all;
+  if (origins.empty()) return all;
+  auto& rule = *all.add_rules();
+  rule.mutable_origins()->Add(origins.begin(), origins.end());
+  for (const auto* method : {"GET", "HEAD", "PUT", "POST", "DELETE"})
+    rule.add_methods(method);
+  rule.add_headers("*");
+  for (const auto* header :
+       {"Accept-Ranges", "Content-Disposition", "Content-Encoding", "Content-Range", "Date", "ETag",
+        "x-amz-request-id", "x-amz-version-id"})
+    rule.add_exposed(header);
+  return all;
+}
+
 void write_cors(xml_writer& xml, const v1::CorsRules& all) {
   const auto write_each = [&](std::string_view name, const auto& texts) {
     for (const auto& text : texts)

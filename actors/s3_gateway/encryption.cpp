@@ -76,7 +76,7 @@ kms::wish kms_wish_in(const context& c, const v1::EncryptionRule& rule) {
       throw invalid_argument(sse_context, "",
                              "The encryption context must be a JSON object whose values are texts, "
                              "in at most 2048 bytes of base64.");
-    wanted.context = *parsed;
+    if (*parsed != "{}") wanted.context = *parsed;
   }
   return wanted;
 }

@@ -49,6 +49,13 @@ struct direct_options {
   std::function<bool(const node_id&)> is_up;
 };
 
+/// A node of the cluster, as this one sees it.
+struct node_summary {
+  std::string name;
+  bool is_up = false;
+  std::string version{};  ///< of its program; empty: it is not known here
+};
+
 struct options {
   std::string region = "us-east-1";
   endpoint_names names{};
@@ -70,11 +77,14 @@ struct options {
   std::shared_ptr<identity::current_service> sign_in{};
   /// Returns whether the operator lets the bucket send events to the target. Null: there are none.
   std::function<bool(const std::string& target, const v1::BucketRecord& bucket)> may_notify{};
-  crypto::secret_sealer secrets{};               ///< opens the secrets of access keys
-  std::shared_ptr<tenants::board> tenants{};     ///< null: nothing is queued or recorded
-  std::vector<std::string> event_targets{};      ///< their names
-  bool list_reachable_buckets = false;           ///< for a caller who may not list all
-  std::shared_ptr<download_budget> downloads{};  ///< null: every download reads ahead
+  crypto::secret_sealer secrets{};                     ///< opens the secrets of access keys
+  std::shared_ptr<tenants::board> tenants{};           ///< null: nothing is queued or recorded
+  std::vector<std::string> event_targets{};            ///< their names
+  bool list_reachable_buckets = false;                 ///< for a caller who may not list all
+  std::shared_ptr<download_budget> downloads{};        ///< null: every download reads ahead
+  v1::CorsRules cors{};                                ///< of the buckets that have none
+  std::function<std::vector<node_summary>()> nodes{};  ///< null: they are not told
+  bool limits_quotas = false;  ///< a new quota must fit into objects.oversubscription
 };
 
 class services : public virtual cluster_io::cluster_client {

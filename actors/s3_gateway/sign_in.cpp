@@ -29,6 +29,8 @@ failure unknown_key(const context& c) {
 
 /// With version 2, clients disagree about the sub-resources that are signed.
 failure wrong_signature(const context& c) {
+  if (c.proof.by == signed_by::header || c.proof.by == signed_by::url_v4)
+    return signature_mismatch(c.world.request(), c.as_signed, c.proof);
   auto wrong = error("SignatureDoesNotMatch");
   if (c.proof.by == signed_by::url_v2)
     wrong.message += " Signature version 2 suits only URLs that read, write or delete an object. " +

@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "actors/s3_gateway/xml.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/sha1.hpp"
 
@@ -80,7 +81,8 @@ void read_scope(claim& out, const std::string& credential, const signed_for& exp
   const auto* listed =
       expected.regions.others ? find_region(*expected.regions.others, parts[2]) : nullptr;
   const auto is_revoked = listed != nullptr && listed->state() == v1::Region::REVOKED;
-  if (!expected.regions.has(parts[2]) && !is_revoked && parts[2] != expected.second_region) {
+  if (!expected.regions.is_alone() && !expected.regions.has(parts[2]) && !is_revoked &&
+      parts[2] != expected.second_region) {
     auto wrong = refused("the region '" + parts[2] + "' is wrong; expecting '" +
                          std::string(expected.regions.own) + "'");
     wrong.details.emplace_back("Region", std::string(expected.regions.own));
@@ -196,6 +198,11 @@ std::string canonical_request(const http::request& request, const target& where,
 
 std::string scope_of(const claim& claimed) {
   return claimed.date + "/" + claimed.region + "/" + claimed.service + "/aws4_request";
+}
+
+std::string string_to_sign(const claim& claimed, const std::string& canonical) {
+  return std::string(algorithm) + "\n" + claimed.time + "\n" + scope_of(claimed) + "\n" +
+         crypto::hex(crypto::sha256::of(canonical));
 }
 
 std::string derive_signing_key(const claim& claimed, std::string_view secret) {
@@ -369,10 +376,22 @@ std::string form_signature_of(const claim& claimed, std::string_view secret) {
 
 std::string signature_of(const http::request& request, const target& where, const claim& claimed,
                          std::string_view secret) {
-  const auto scope = scope_of(claimed);
-  const auto digest = crypto::hex(crypto::sha256::of(canonical_request(request, where, claimed)));
-  const auto to_sign = std::string(algorithm) + "\n" + claimed.time + "\n" + scope + "\n" + digest;
+  const auto to_sign = string_to_sign(claimed, canonical_request(request, where, claimed));
   return crypto::hex(crypto::hmac_sha256(signing_key(claimed, secret), to_sign));
+}
+
+failure signature_mismatch(const http::request& request, const target& where,
+                           const claim& claimed) {
+  auto wrong = error("SignatureDoesNotMatch");
+  const auto canonical = canonical_request(request, where, claimed);
+  const auto shown = [](const std::string& text) {
+    return valid_utf8(text) ? text : plain_text::percent_encoded(text, "\n /:;,=&%");
+  };
+  wrong.details = {{"AWSAccessKeyId", claimed.access_key},
+                   {"StringToSign", shown(string_to_sign(claimed, canonical))},
+                   {"SignatureProvided", shown(claimed.signature)},
+                   {"CanonicalRequest", shown(canonical)}};
+  return wrong;
 }
 
 void verify(const http::request& request, const target& where, const claim& claimed,

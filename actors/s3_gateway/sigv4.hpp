@@ -2,6 +2,7 @@
 /// secret comes in, a verdict goes out.
 #pragma once
 
+#include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/form_data.hpp"
 #include "actors/s3_gateway/presigned.hpp"
 #include "actors/s3_gateway/target.hpp"
@@ -50,6 +51,8 @@ struct signed_regions {
   bool has(std::string_view name) const {
     return name == own || (others && has_joined(find_region(*others, name)));
   }
+  /// A cluster without other regions accepts any region in a signature.
+  bool is_alone() const { return !others || others->regions_size() <= 1; }
   std::string_view own;
   const v1::World* others = nullptr;
 };
@@ -81,6 +84,9 @@ std::string form_signature_of(const claim& claimed, std::string_view secret);
 /// The signature that the holder of `secret` makes of this request.
 std::string signature_of(const http::request& request, const target& where, const claim& claimed,
                          std::string_view secret);
+
+/// Returns SignatureDoesNotMatch with the texts that the server has signed.
+failure signature_mismatch(const http::request& request, const target& where, const claim& claimed);
 
 /// Throws SignatureDoesNotMatch; compares in constant time.
 void verify(const http::request& request, const target& where, const claim& claimed,

@@ -133,7 +133,7 @@ task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRec
 
 std::string storage_class_of_new(const context& c) {
   const std::string name(header_text(c.request(), "x-amz-storage-class"));
-  return classes::is_colder_tier(name) && !holds_files(c) ? name : "";
+  return classes::is_kept_tier(name) && !holds_files(c) ? name : "";
 }
 
 task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {

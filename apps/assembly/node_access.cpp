@@ -4,6 +4,7 @@
 #include "actors/coordinator/coordinator.hpp"
 #include "actors/management/manage.hpp"
 #include "actors/s3_gateway/acl/grants.hpp"
+#include "actors/s3_gateway/cors.hpp"
 #include "actors/s3_gateway/download_budget.hpp"
 #include "actors/s3_gateway/hashing/hasher.hpp"
 #include "actors/s3_gateway/s3_request.hpp"
@@ -18,6 +19,7 @@
 #include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/resource_limits.hpp"
+#include "runtime/observe/version.hpp"
 #include "runtime/policy/wildcard.hpp"
 #include "runtime/topology/storage_keys.hpp"
 #include "runtime/topology/values.hpp"
@@ -57,6 +59,8 @@ s3_gateway_options with_settings(s3_gateway_options options, const node_context&
   for (const auto& proxy : now.trusted_proxies)
     options.trusted_proxies.push_back(policy::network_of(proxy).value());
   options.protocol.list_reachable_buckets = now.list_reachable_buckets;
+  options.protocol.cors = s3::cors_for(now.cors_origins);
+  options.protocol.limits_quotas = now.oversubscription.has_value();
   for (const auto& target : now.targets)
     options.protocol.event_targets.push_back(target.name);
   options.protocol.may_notify = [all = now.targets](const std::string& name,
@@ -93,6 +97,14 @@ s3_gateway_options fixed_gateway_options(const node_state& node) {
   options.protocol.direct = direct_options_of(of);
   options.protocol.sign_in = sign_in_of(node);
   options.protocol.tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board");
+  options.protocol.nodes = [nodes = of.nodes, self = of.self.name, peers = of.connected_peers()] {
+    const auto connected = peers();
+    std::vector<s3::node_summary> all;
+    for (const auto& node : nodes->all())
+      all.push_back({node.name, node.name == self || connected.contains(node.name),
+                     std::string(node.name == self ? version() : "")});
+    return all;
+  };
   options.protocol.endpoints = [nodes = of.nodes, scheme = of.cluster.s3_scheme()] {
     std::vector<std::string> all;
     for (const auto& node : nodes->all()) {

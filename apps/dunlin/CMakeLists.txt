@@ -19,7 +19,7 @@ set(without_cli11
     customer_client.cpp remote_cluster.cpp signed_endpoint.cpp
     follow.cpp hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp order_client.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
     sealing_view.cpp restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp
-    devices.cpp disk_protection.cpp disk_watch.cpp invitation.cpp key_copies.cpp member_watch.cpp secret_files.cpp secret_sender.cpp secret_sharing.cpp serve_settings.cpp served_disks.cpp served_folder.cpp
+    devices.cpp disk_protection.cpp disk_watch.cpp invitation.cpp key_copies.cpp member_watch.cpp secret_files.cpp secret_sender.cpp secret_sharing.cpp serve_settings.cpp minio_habits.cpp served_disks.cpp served_folder.cpp
     kubernetes/api.cpp kubernetes/controller.cpp kubernetes/founding.cpp kubernetes/keys.cpp kubernetes/plan.cpp)
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11} preflight.cpp kept_layout.cpp
   LINK dunlin::account_orders_protocol dunlin::assembly dunlin::bucket_cache dunlin::node_process dunlin::s3_client pugixml::pugixml

@@ -2,14 +2,18 @@
 #include "apps/importing/import.hpp"
 #include "apps/dunlin/load.hpp"
 
+#include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/spare_memory.hpp"
 #include "apps/dunlin/account_client.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/json_output.hpp"
 #include "apps/dunlin/own_cluster.hpp"
+#include "apps/dunlin/poll.hpp"
 #include "apps/importing/bucket_settings.hpp"
 #include "messages/account.hpp"
 #include "messages/importing/imported.hpp"
+#include "runtime/policy/iso_time.hpp"
+#include "runtime/policy/wildcard.hpp"
 #include "runtime/s3_client/blocking_channel.hpp"
 #include "runtime/text.hpp"
 #include "runtime/topology/values.hpp"
@@ -20,7 +24,9 @@
 #include <boost/json.hpp>
 
 #include <iostream>
+#include <ranges>
 #include <regex>
+#include <sstream>
 
 namespace dunlin::commands {
 
@@ -30,9 +36,10 @@ constexpr std::size_t import_jobs_max = 256, replacement_bytes_max = 1U << 20U;
 
 struct import_words {
   std::string source, tenant, iam_export, bucket_export, root_user, limit;
-  std::vector<std::string> buckets, replacements, without;
+  std::vector<std::string> buckets, replacements, without, into, expiries;
   std::size_t jobs = 64;
-  bool plan = false, last = false, compare = false, again = false, no_etag_check = false;
+  bool plan = false, last = false, compare = false, again = false, details = false,
+       no_etag_check = false;
 };
 
 class root_account final : public importing::account {
@@ -88,6 +95,43 @@ std::string account_of_tenant(importing::destination& cluster, const std::string
   return found.account();
 }
 
+/// Takes "KEY=TIME". The key "*" stands for all whose expiry is still unknown.
+void set_expiry(importing::minio_identities& in, const std::string& given) {
+  const auto key = given.substr(0, given.rfind('=')), text = given.substr(given.rfind('=') + 1);
+  const auto time = text == "never" ? 0 : policy::parse_iso_time(text);
+  if (!time || (key != "*" && !in.service_accounts.contains(key)))
+    throw std::runtime_error{
+        fmt::format("--key-expiry {}: write a service account of the export, =, and a time such as "
+                    "2030-01-31T12:00:00Z or never",
+                    given)};
+  for (auto& [id, one] : in.service_accounts)
+    if (id == key || (key == "*" && !one.expires_ms)) one.expires_ms = time;
+}
+
+/// Reads the targets as the cluster has them now, which its file may not show.
+std::function<bool(const std::string&, const std::string&)> targets_of(const order_client& client,
+                                                                       const std::string& account) {
+  admin_api::NodesStatus status;
+  if (const auto why =
+          ask_any(client.of, {.target = "/nodes", .bearer_token = client.token}, status);
+      !why.empty())
+    throw std::runtime_error{why};
+  return [settings = assembly::keys_of(status.settings()), account](const std::string& target,
+                                                                    const std::string& bucket) {
+    const auto found = settings.find("target." + target);
+    const auto allows = [&](const std::string& list, const std::string& name) {
+      std::smatch patterns;
+      if (!std::regex_search(found->second, patterns, std::regex(", " + list + R"( \[(.*?)\])")))
+        return name == accounts::default_id;
+      std::istringstream each(patterns[1]);
+      return std::ranges::any_of(
+          std::views::istream<std::string>(each),
+          [&](const std::string& one) { return policy::wildcard(one).matches(name); });
+    };
+    return found != settings.end() && allows("buckets", bucket) && allows("accounts", account);
+  };
+}
+
 importing::import_wish wish_in(const import_words& words) {
   using importing::pass_kind;
   importing::import_wish wish;
@@ -102,9 +146,13 @@ importing::import_wish wish_in(const import_words& words) {
     wish.pass.show_progress = [](const std::string& line) { std::cerr << line + "\n"; };
   wish.buckets = words.buckets;
   wish.without = {words.without.begin(), words.without.end()};
+  wish.into = {words.into.begin(), words.into.end()};
   wish.again = words.again;
+  wish.pass.carries_details = words.details;
   if (!words.iam_export.empty())
     wish.identities = importing::read_iam_export(topology::with_home(".", words.iam_export));
+  for (const auto& given : words.expiries)
+    set_expiry(wish.identities.value(), given);
   if (!words.bucket_export.empty())
     wish.quotas = importing::read_bucket_export(topology::with_home(".", words.bucket_export));
   for (const auto& word : words.replacements) {
@@ -151,20 +199,26 @@ int import_store(const import_words& words, const order_client& client,
   const auto reached = reach(client.of, client.token, words.jobs);
   importing::destination cluster(*reached.surroundings);
   wish.account = account_of_tenant(cluster, words.tenant);
+  wish.may_notify = targets_of(client, wish.account);
   wish.region = client.of.options.region;
   wish.root_user = words.root_user.empty() ? source.keys.access_key : words.root_user;
   wish.pass.copying.small_bytes = client.of.options.small_bytes;
   root_account root({client, words.tenant});
   importing::report said([](const std::string& line) { std::cout << line << std::endl; });
-  importing::run_import(wish, source, cluster, root, said);
+  const auto has_copied = importing::run_import(wish, source, cluster, root, said);
   document = describe_import(said);
   if (said.left_out() + said.differences() > 0)
     return complain(fmt::format("{} left out, {} different; the lines above name them",
                                 said.left_out(), said.differences()));
   if (words.plan)
     std::cout << "nothing was changed; run the command without --plan to copy\n";
-  else if (words.last || words.compare)
+  else if (words.compare || (words.last && words.details))
     std::cout << "nothing differs\n";
+  else if (words.last)
+    std::cout << "nothing differs in the listings; after the switch, compare tags and locks with "
+                 "--details\n";
+  else if (!has_copied)
+    std::cout << "the import has ended\n";
   else
     std::cout << "the pass is done; repeat it, or stop the source's writers and add --last\n";
   return done;
@@ -189,6 +243,12 @@ void add_import(CLI::App& app, action& chosen) {
       ->excludes("--plan");
   command.add_flag("--compare", words->compare, "only compare both sides")
       ->excludes("--plan", "--last");
+  command
+      .add_flag(
+          "--details", words->details,
+          "also carry changed tags, locks and metadata, with a request for each version; after "
+          "the last pass, only compare them")
+      ->excludes("--plan", "--compare");
   const auto text = [&](const char* name, auto& into, const char* help) {
     return command.add_option(name, into, help)->check(mistake_if_empty)->allow_extra_args(false);
   };
@@ -201,6 +261,12 @@ void add_import(CLI::App& app, action& chosen) {
   text("--replace-policy", words->replacements,
        "NAME=FILE: use this document instead of translating the policy that --plan calls NAME")
       ->check(mistake_in_replacement);
+  text("--key-expiry", words->expiries,
+       "KEY=TIME or KEY=never: when a service account expires; the key * stands for all others "
+       "whose expiry the export lacks")
+      ->needs("--iam-export");
+  text("--into", words->into,
+       "import into this bucket although the cluster has objects or a policy in it");
   text("--without", words->without, "leave out this setting of buckets; it may be repeated")
       ->check(CLI::IsMember(importing::optional_settings()));
   text("--tenant", words->tenant, "import into this tenant's account (docs/tenants.md)");

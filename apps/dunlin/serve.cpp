@@ -8,6 +8,7 @@
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/member_watch.hpp"
+#include "apps/dunlin/minio_habits.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/process.hpp"
 #include "apps/dunlin/serve_settings.hpp"
@@ -307,12 +308,12 @@ void expect_settings_as_before(const serve_words& said) {
 
 int serve_folder(serve_words said) try {
   end_at_once_on_signal();
-  const auto here = std::filesystem::current_path().string();
-  said.folder = topology::absolute_path(here, said.folder);
-  for (auto& disk : said.disks)
-    disk = topology::absolute_path(here, disk);
+  resolve_paths(said);
+  if (!said.only.empty() && said.disks.empty()) throw wrong_setting("--only requires --disks");
   const serve_settings settings(said);
   if (!said.only.empty()) return run_child_node(said, settings);
+  for (const auto& [name, reason] : settings.ignored)
+    log::warn("serve.variable_ignored", {{"variable", name}, {"reason", reason}});
   take_folder(said.folder);
   repair_keys(said.folder, said.disks);
   const auto as = find_membership(said, settings);
@@ -344,7 +345,8 @@ void add_serve(CLI::App& app, action& chosen) {
       "(docs/serve.md).");
   const auto said = std::make_shared<serve_words>();
   path_option(*command, "FOLDER", said->folder,
-              "holds the data and the keys; created if it is missing")
+              "holds the data and the keys; created if it is missing. A pattern such as "
+              "/mnt/disk{1...4} names disks")
       ->required();
   command
       ->add_option("--listen", said->listen,
@@ -387,8 +389,7 @@ void add_serve(CLI::App& app, action& chosen) {
       ->add_flag("--shared-disks", said->may_share_disks,
                  "accept new folders that are not disks of their own, for a trial")
       ->envname("DUNLIN_SHARED_DISKS");
-  command->add_option("--only", said->only, "run only this node; the command itself uses this")
-      ->needs(disks);
+  command->add_option("--only", said->only, "run only this node; the command itself uses this");
   command->add_option("--roles", said->roles, "roles of a node that joins, separated by commas")
       ->envname("DUNLIN_ROLES")
       ->delimiter(',')

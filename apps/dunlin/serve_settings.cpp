@@ -1,6 +1,7 @@
 #include "apps/dunlin/serve_settings.hpp"
 
 #include "actors/s3_gateway/target.hpp"
+#include "apps/dunlin/minio_habits.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/served_disks.hpp"
 #include "runtime/text.hpp"
@@ -36,9 +37,9 @@ struct key_setting {
   std::string variable, value;
 };
 
-/// Dunlin's own variable wins over MinIO's.
-std::optional<key_setting> key_from(const std::string& own, const std::string& of_minio) {
-  for (const auto& name : {own, of_minio}) {
+/// The first variable that is set wins.
+std::optional<key_setting> key_from(const std::vector<std::string>& names) {
+  for (const auto& name : names) {
     const auto value = environment(name), file = environment(name + "_FILE");
     if (!value.empty() && !file.empty())
       throw wrong_setting(fmt::format("{0} and {0}_FILE are both set: keep one", name));
@@ -63,29 +64,32 @@ void expect_key(const key_setting& key, std::size_t least, std::string_view forb
 }
 
 std::optional<assembly::credentials> root_keys_given() {
-  const auto access = key_from("DUNLIN_ROOT_ACCESS_KEY", "MINIO_ROOT_USER");
-  const auto secret = key_from("DUNLIN_ROOT_SECRET_KEY", "MINIO_ROOT_PASSWORD");
+  const auto access = key_from({"DUNLIN_ROOT_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY"});
+  const auto secret =
+      key_from({"DUNLIN_ROOT_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"});
   if (!access && !secret) return {};
-  if (!access || !secret)
-    throw wrong_setting(fmt::format("{} is set, so set {} too",
-                                    (access ? access : secret)->variable,
-                                    access ? "DUNLIN_ROOT_SECRET_KEY" : "DUNLIN_ROOT_ACCESS_KEY"));
+  if (const auto& given = (access ? access : secret)->variable; !access || !secret)
+    throw wrong_setting(
+        fmt::format("{} is set, so set {} too", given,
+                    given.starts_with("MINIO_")
+                        ? (access ? "MINIO_ROOT_PASSWORD" : "MINIO_ROOT_USER")
+                        : (access ? "DUNLIN_ROOT_SECRET_KEY" : "DUNLIN_ROOT_ACCESS_KEY")));
   expect_key(*access, 3, "/,=:~");
   expect_key(*secret, 8, "");
   return assembly::credentials{access->value, secret->value};
 }
 
-std::vector<std::string> buckets_given() {
-  std::vector<std::string> names;
-  boost::split(names, environment("DUNLIN_BUCKETS"), boost::is_any_of(", \n"));
-  std::erase(names, "");
-  for (const auto& name : names)
+void add_buckets(std::string_view variable, const std::vector<std::string>& names,
+                 std::vector<std::string>& to) {
+  for (const auto& name : names) {
+    if (name.empty() || std::ranges::contains(to, name)) continue;
     if (!s3::valid_bucket_name(name))
       throw wrong_setting(fmt::format(
-          "DUNLIN_BUCKETS: {:?} is not a valid bucket name: use 3 to 63 lower-case letters, "
-          "digits, dots and dashes",
-          name));
-  return names;
+          "{}: {:?} is not a valid bucket name: use 3 to 63 lower-case letters, digits, dots and "
+          "dashes",
+          variable, name));
+    to.push_back(name);
+  }
 }
 
 std::string first_machine_address() {
@@ -119,7 +123,10 @@ topology::endpoint address_given(const std::string& flag, const std::string& tex
   return *read;
 }
 
-void add_addresses(const serve_words& said, topology::layers& to) {
+void add_addresses(serve_words said, const minio_reading& minio, topology::layers& to) {
+  if (said.address.empty()) said.address = minio.address;
+  if (said.console_address.empty() && minio.has_console)
+    said.console_address = minio.console_address;
   const auto listen = host_given("--listen", said.listen);
   const auto is_open = topology::wildcard({listen, 1});
   auto told = is_open ? first_machine_address() : listen;
@@ -144,7 +151,7 @@ void add_addresses(const serve_words& said, topology::layers& to) {
     return;
   }
   layer.push_back({"node.s3", s3.text(), "--address"});
-  to.defaults.push_back({"node.console", after_s3(listen, console_offset)});
+  if (minio.has_console) to.defaults.push_back({"node.console", after_s3(listen, console_offset)});
   if (const auto* flag = "--console-address"; !said.console_address.empty())
     to.overrides.push_back(
         {"node.console", address_given(flag, said.console_address).text(), flag});
@@ -162,7 +169,7 @@ void add_disk_nodes(const serve_words& said, topology::layers& to) {
   to.defaults.push_back({"node.roles", R"(["access", "queue"])"});
 }
 
-std::vector<topology::assignment> keys_of_environment() {
+std::vector<std::string> checked_variables() {
   std::vector<std::string> all;
   for (auto* const* one = environ; *one != nullptr; ++one) {
     const auto& text = all.emplace_back(*one);
@@ -170,13 +177,20 @@ std::vector<topology::assignment> keys_of_environment() {
     if (const auto meant = topology::variable_meant_by(name))
       throw wrong_setting(fmt::format("{} is not a setting; did you mean {}?", name, *meant));
   }
-  return topology::assignments_in(all);
+  return all;
 }
 
 }  // namespace
 
 serve_settings::serve_settings(const serve_words& said)
-    : root_keys(root_keys_given()), buckets(buckets_given()), folder_(said.folder) {
+    : root_keys(root_keys_given()), folder_(said.folder) {
+  const auto variables = checked_variables();
+  const auto minio = read_minio_variables(variables, said.disks.size());
+  ignored = minio.ignored;
+  std::vector<std::string> names;
+  boost::split(names, environment("DUNLIN_BUCKETS"), boost::is_any_of(", \n"));
+  add_buckets("DUNLIN_BUCKETS", names, buckets);
+  add_buckets("MINIO_DEFAULT_BUCKETS", minio.buckets, buckets);
   // To choose an address beyond loopback is the consent that a topology file gives with these keys.
   layers_.defaults = {{"cluster.name", "dunlin"},
                       {"cluster.folder", "."},
@@ -192,8 +206,9 @@ serve_settings::serve_settings(const serve_words& said)
   layers_.settings_file = said.settings_file;
   if (!said.settings_file.empty())
     layers_.settings = text_of_file(said.settings_file, "--settings");
-  layers_.overrides = keys_of_environment();
-  add_addresses(said, layers_);
+  layers_.overrides = minio.keys;
+  layers_.overrides.append_range(topology::assignments_in(variables));
+  add_addresses(said, minio, layers_);
   add_disk_nodes(said, layers_);
   if (!said.may_share_disks) separate_disks = said.disks;
 }

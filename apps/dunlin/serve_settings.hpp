@@ -5,6 +5,7 @@
 #include "apps/dunlin/served_folder.hpp"
 #include "runtime/topology/layers.hpp"
 
+#include <map>
 #include <stdexcept>
 
 namespace dunlin::commands {
@@ -35,7 +36,8 @@ public:
 
   std::optional<assembly::credentials> root_keys;
   std::vector<std::string> buckets;
-  std::vector<std::string> separate_disks;  ///< those that should not share a device
+  std::map<std::string, std::string> ignored;  ///< variables of MinIO, with the reason
+  std::vector<std::string> separate_disks;     ///< those that should not share a device
 
 private:
   std::string folder_;

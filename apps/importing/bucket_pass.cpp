@@ -18,21 +18,20 @@ constexpr std::size_t unlisted_keys_max = 10'000;
 /// Reads the source's versions key by key. The next page is fetched while one is worked on.
 class source_listing {
 public:
-  source_listing(source_bucket& from, bool reads_ahead) : from_{from}, reads_ahead_{reads_ahead} {
-    fetch({});
+  source_listing(source_bucket& from, listing_kind kind, bool reads_ahead)
+      : from_{from}, kind_{kind}, reads_ahead_{reads_ahead} {}
+
+  /// Returns false if the source lacks this kind of listing.
+  bool begin() {
+    auto first = from_.list(kind_, {});
+    if (first) take(std::move(*first));
+    return first.has_value();
   }
 
   std::optional<key_versions> next() {
     // The last key may continue on the next page.
-    while (coming_.valid() && keys_.size() < 2) {
-      auto page = coming_.get();
-      if (!page.next_query.empty()) fetch(page.next_query);
-      for (auto& one : page.keys)
-        if (!keys_.empty() && keys_.back().key == one.key)
-          keys_.back().all.insert(keys_.back().all.end(), one.all.begin(), one.all.end());
-        else
-          keys_.push_back(std::move(one));
-    }
+    while (coming_.valid() && keys_.size() < 2)
+      take(coming_.get());
     if (keys_.empty()) return std::nullopt;
     auto first = std::move(keys_.front());
     keys_.pop_front();
@@ -40,12 +39,19 @@ public:
   }
 
 private:
-  void fetch(const std::string& query) {
-    coming_ = std::async(reads_ahead_ ? std::launch::async : std::launch::deferred,
-                         [this, query] { return from_.list(query); });
+  void take(version_page page) {
+    if (!page.next_query.empty())
+      coming_ = std::async(reads_ahead_ ? std::launch::async : std::launch::deferred,
+                           [this, query = page.next_query] { return *from_.list(kind_, query); });
+    for (auto& one : page.keys)
+      if (!keys_.empty() && keys_.back().key == one.key)
+        keys_.back().all.insert(keys_.back().all.end(), one.all.begin(), one.all.end());
+      else
+        keys_.push_back(std::move(one));
   }
 
   source_bucket& from_;
+  listing_kind kind_;
   bool reads_ahead_;
   std::deque<key_versions> keys_;
   std::future<version_page> coming_;
@@ -66,7 +72,11 @@ public:
 
   pass_totals run() {
     backup::crew workers(is(pass_kind::plan) ? 0 : cluster_.in.jobs(), [this] { tick(); });
-    source_listing theirs(from_, cluster_.in.jobs() > 0);
+    source_listing versions(from_, listing_kind::versions, cluster_.in.jobs() > 0);
+    source_listing objects(from_, listing_kind::objects, cluster_.in.jobs() > 0);
+    if (from_.lists_versions && !versions.begin()) do_without_versions();
+    if (!from_.lists_versions && !objects.begin()) throw obstacle{"the source cannot list it"};
+    auto& theirs = from_.lists_versions ? versions : objects;
     cluster_listing ours(cluster_, bucket_id_);
     while (auto listed = theirs.next()) {
       count(*listed);
@@ -95,7 +105,18 @@ public:
 
 private:
   bool is(pass_kind kind) const { return options_.kind == kind; }
-  bool reads_details() const { return is(pass_kind::last) || is(pass_kind::compare_all); }
+  bool writes() const { return is(pass_kind::copy) || is(pass_kind::last); }
+  bool reads_details() const {
+    return writes() ? options_.carries_details
+                    : is(pass_kind::compare_all) || is(pass_kind::compare_details);
+  }
+
+  void do_without_versions() {
+    from_.lists_versions = false;
+    if (!from_.versioning().empty())
+      to_.leave_out(fmt::format("bucket {}: its earlier versions, which the source cannot list",
+                                from_.name()));
+  }
 
   void add(std::uint64_t pass_totals::*counter, std::uint64_t more = 1) {
     const std::scoped_lock held{guard_};
@@ -120,7 +141,7 @@ private:
     const auto bytes = transfer_.bytes_read();
     const std::scoped_lock held{guard_};
     auto line = fmt::format("{}: {} keys listed", from_.name(), totals_.keys);
-    if (is(pass_kind::copy) || is(pass_kind::last))
+    if (writes())
       line +=
           fmt::format(", {} versions and {} copied, {}/s", totals_.copied, commands::amount(bytes),
                       commands::amount(bytes * 1000 / static_cast<std::uint64_t>(now - began_ms_)));
@@ -131,6 +152,8 @@ private:
     auto plan = plan_key(listed, held.all);
     if (is(pass_kind::plan) || is(pass_kind::copy)) plan.deleted.clear();
     if (is(pass_kind::plan) && listed.empty()) plan.conflicts.clear();
+    if (is(pass_kind::compare_details)) plan = {.copies = {}, .alike = std::move(plan.alike)};
+    if (!plan.is_empty()) add(&pass_totals::unequal_keys);
     if (plan.is_empty() && !reads_details()) return tick();
     workers.add([this, key = std::move(held.key), plan = std::move(plan)] { work(key, plan); });
   }
@@ -146,8 +169,8 @@ private:
       step();
     } catch (const vanished&) {
       add(&pass_totals::vanished);
-      // The listings that follow a last pass would not show the details that it has missed.
-      if (reads_details()) differ(key, which, "the source lists it, but does not have it");
+      // While the source has writers, that is to be expected.
+      if (!is(pass_kind::copy)) differ(key, which, "the source lists it, but does not have it");
     } catch (const obstacle& met) {
       to_.leave_out(fmt::format("{}, version {}: {}", name_of(key), which.id, met.what()));
     }
@@ -193,7 +216,7 @@ private:
       throw obstacle{"a client has just changed it here"};
     const auto details = differing_details(held, wanted);
     if (details.empty()) return;
-    if (!is(pass_kind::last))
+    if (!writes())
       return differ(key, pair.in_source, fmt::format("other {}", fmt::join(details, ", ")));
     if (details.front() == "metadata") {
       // Only a new copy has other metadata. It can take the same place, after the old one has gone.
@@ -248,6 +271,25 @@ private:
 pass_totals run_pass(source_bucket& from, destination& cluster, const v1::BucketRecord& bucket,
                      const pass_options& options, report& to) {
   return pass_runner(from, cluster, bucket, options, to).run();
+}
+
+void compare_current_objects(source_bucket& from, destination& cluster,
+                             const v1::BucketRecord& bucket, report& to) {
+  source_listing theirs(from, listing_kind::objects, cluster.in.jobs() > 0);
+  if (!from.lists_versions || !theirs.begin()) return;
+  cluster_listing ours(cluster, bucket.id());
+  while (const auto listed = theirs.next()) {
+    cluster.in.heed();
+    while (ours.peek() && ours.peek()->key < listed->key)
+      ours.take();
+    // MinIO does not list all keys in the order of their bytes.
+    const auto held = ours.peek() && ours.peek()->key == listed->key
+                          ? ours.take().all
+                          : cluster.versions_of(bucket.id(), listed->key);
+    if (!std::ranges::contains(held, listed->all.front().etag, &version::etag))
+      to.differ(fmt::format("{} {:?}: ListObjects shows it, and this cluster does not have it",
+                            from.name(), listed->key));
+  }
 }
 
 }  // namespace dunlin::importing

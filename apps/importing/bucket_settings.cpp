@@ -1,10 +1,17 @@
 #include "apps/importing/bucket_settings.hpp"
 
+#include "actors/s3_gateway/cors.hpp"
+#include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/events/configuration.hpp"
+#include "actors/s3_gateway/lifecycle_rules.hpp"
+#include "actors/s3_gateway/tags.hpp"
+#include "actors/s3_gateway/website/configuration.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/dunlin/v1/settings.pb.h"
 #include "messages/importing/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/text.hpp"
 
 #include <fmt/format.h>
 #include <pugixml.hpp>
@@ -46,6 +53,48 @@ constexpr auto uncarried_kinds = std::to_array<uncarried_kind>({
     {"acl", "//Grant[2]", "its ACL, like those of its objects, names accounts of the source"},
 });
 
+/// MinIO has no rules for buckets, and by default lets pages of all origins make all requests.
+constexpr std::string_view cors_of_minio =
+    "<CORSConfiguration><CORSRule><ID>as-in-minio</ID><AllowedOrigin>*</AllowedOrigin>"
+    "<AllowedHeader>*</AllowedHeader><AllowedMethod>GET</AllowedMethod>"
+    "<AllowedMethod>HEAD</AllowedMethod><AllowedMethod>PUT</AllowedMethod>"
+    "<AllowedMethod>POST</AllowedMethod><AllowedMethod>DELETE</AllowedMethod>"
+    "<ExposeHeader>ETag</ExposeHeader><ExposeHeader>*</ExposeHeader></CORSRule></"
+    "CORSConfiguration>";
+
+/// Throws `obstacle` if the cluster would refuse the setting.
+void expect_accepted(const bucket_setting& one, const std::string& root,
+                     const settings_wish& wish) try {
+  const auto document = s3::read_xml(one.document, root);
+  if (!document) throw obstacle{"it is too large"};
+  if (one.name == "tagging") s3::read_tags(s3::child_of(*document, "TagSet"), s3::bucket_tags_max);
+  if (one.name == "cors") s3::read_cors(*document);
+  if (one.name == "website") s3::read_website(*document);
+  if (one.name == "lifecycle") s3::read_lifecycle(*document);
+  if (one.name == "logging")
+    if (const std::string target(s3::child_of(*document, "LoggingEnabled").text_of("TargetBucket"));
+        !wish.will_have(target))
+      throw obstacle{fmt::format("this cluster will not have its target bucket {:?}", target)};
+  if (one.name != "notification") return;
+  const auto rules = s3::read_notifications(*document, wish.region, wish.policies.account);
+  for (const auto& rule : rules.all())
+    if (!wish.may_notify(rule.target()))
+      throw obstacle{fmt::format("it needs a [[target]] with the name {:?} that allows the bucket",
+                                 rule.target())};
+} catch (const s3::failure& why) {
+  throw obstacle{why.message};
+}
+
+/// The name is the last field of an ARN of AWS, and the one before in MinIO's.
+std::string target_named_by(std::string arn) {
+  if (arn.starts_with("arn:minio:")) arn.erase(arn.rfind(':'));
+  auto name = plain_text::lower(arn.substr(arn.rfind(':') + 1));
+  if (name == "_") return "default";
+  std::ranges::replace_if(
+      name, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '-');
+  return name;
+}
+
 class settings_reader {
 public:
   settings_reader(source_bucket& from, const settings_wish& wish, report& to)
@@ -62,19 +111,40 @@ public:
 
   std::string document_of(const setting_kind& kind) {
     const std::string name = kind.name;
-    if (!load(name, kind.content)) return {};
+    if (!load(name, kind.content)) return name == "cors" ? cors_without_rules() : "";
+    // Ceph before 2024 has another name for it.
+    if (name == "publicAccessBlock")
+      xml_.document_element().set_name("PublicAccessBlockConfiguration");
     if (name == "versioning") adapt_versioning();
     if (name == "encryption") adapt_encryption();
-    if (name == "tagging") sort_tags();
+    if (name == "tagging") adapt_tags();
     if (name == "lifecycle") adapt_lifecycle();
     if (name == "notification") adapt_notification();
     if (xml_.select_node(kind.content).node().empty()) return {};
     std::ostringstream text;
     xml_.save(text, "", pugi::format_raw | pugi::format_no_declaration);
+    if (wish_.is_plan && !kind.guards_objects) validate({name, text.str()});
     return text.str();
   }
 
 private:
+  void validate(const bucket_setting& one) {
+    try {
+      expect_accepted(one, xml_.document_element().name(), wish_);
+    } catch (const obstacle& met) {
+      to_.leave_out(fmt::format("bucket {0}: its setting {1}: {2}; --without {1} accepts that",
+                                from_.name(), one.name, met.what()));
+    }
+  }
+
+  std::string cors_without_rules() {
+    if (!from_.is_minio()) return {};
+    note(from_.allows_all_origins()
+             ? "it gets a CORS rule for all origins, which MinIO allows; --without cors omits it"
+             : "MinIO allows only some origins; pages that use the bucket need a CORS rule here");
+    return std::string(from_.allows_all_origins() ? cors_of_minio : "");
+  }
+
   bool remove(const char* path) {
     auto found = xml_.select_nodes(path);
     found.sort(true);
@@ -84,7 +154,7 @@ private:
   }
 
   void note(std::string_view change) {
-    if (wish_.shows_changes) to_.say(fmt::format("bucket {}: {}", from_.name(), change));
+    if (wish_.is_plan) to_.say(fmt::format("bucket {}: {}", from_.name(), change));
   }
 
   void adapt_versioning() {
@@ -101,8 +171,13 @@ private:
     remove("//KMSMasterKeyID | //BucketKeyEnabled");
   }
 
-  /// MinIO writes them in another order each time, which would look like a change.
-  void sort_tags() {
+  void adapt_tags() {
+    for (const auto& one : xml_.select_nodes("//Tag/Key[starts-with(., 'aws:')]")) {
+      const std::string key = one.node().child_value(), own = "aws-" + key.substr(4);
+      note(fmt::format("its tag {:?} becomes {:?}, because S3 reserves the prefix", key, own));
+      one.node().text() = own.c_str();
+    }
+    // MinIO writes them in another order each time, which would look like a change.
     std::multimap<std::string, pugi::xml_node> all;
     for (const auto& one : xml_.select_nodes("//Tag"))
       all.emplace(one.node().child_value("Key"), one.node());
@@ -116,6 +191,16 @@ private:
       to_.leave_out(fmt::format(
           "bucket {}: MinIO's lifecycle actions ExpiredObjectAllVersions and DelMarkerExpiration",
           from_.name()));
+    for (const auto& one :
+         xml_.select_nodes("//NoncurrentVersionExpiration[not(NoncurrentDays > 0)]")) {
+      note("versions beyond the number that a rule keeps expire after a day, instead of at once");
+      one.node().remove_child("NoncurrentDays");
+      one.node().prepend_child("NoncurrentDays").text() = 1;
+    }
+    // Only a rule with a Filter can keep a number of versions.
+    for (const auto& one :
+         xml_.select_nodes("//Rule[not(Filter) and (not(Prefix) or */NewerNoncurrentVersions)]"))
+      one.node().append_child("Filter").append_move(one.node().child("Prefix"));
     for (const auto& one : xml_.select_nodes("//Transition | //NoncurrentVersionTransition")) {
       const std::string tier = one.node().child_value("StorageClass");
       if (classes::is_colder_tier(tier)) continue;
@@ -127,13 +212,14 @@ private:
         "NoncurrentVersionTransition | AbortIncompleteMultipartUpload)]");
   }
 
-  /// The target keeps its name: the last field of an ARN of AWS, and the one before in MinIO's.
   void adapt_notification() {
+    if (remove("//Event[starts-with(., 's3:ObjectAccessed:')]"))
+      to_.say(fmt::format("bucket {}: reads cause no events here; the audit log can record them",
+                          from_.name()));
+    remove("/*/*[(Queue or Topic) and not(Event)]");
     for (const auto& one : xml_.select_nodes("/*/*/Queue | /*/*/Topic")) {
-      std::string name = one.node().child_value();
-      if (name.starts_with("arn:minio:")) name.erase(name.rfind(':'));
-      name.erase(0, name.rfind(':') + 1);
-      note(fmt::format("its events need a [[target]] with the name {:?}", name));
+      const auto name = target_named_by(one.node().child_value());
+      note(fmt::format("its events go to the [[target]] with the name {:?}", name));
       const auto* service = std::string_view(one.node().name()) == "Queue" ? "sqs" : "sns";
       one.node().text() =
           fmt::format("arn:aws:{}:{}:{}:{}", service, wish_.region, wish_.policies.account, name)

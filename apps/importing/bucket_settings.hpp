@@ -19,10 +19,14 @@ std::vector<std::string> optional_settings();
 
 struct settings_wish {
   std::set<std::string> without;
-  policy_origin policies;
+  policy::policy_origin policies;
   std::string region;
   std::optional<std::uint64_t> quota{};  ///< absent: it is unknown; 0: there is none
-  bool shows_changes = false;
+  bool is_plan = false;
+  /// Whether the cluster has a target of this name that the bucket may use.
+  std::function<bool(const std::string& target)> may_notify{};
+  /// Whether the cluster has or will get this bucket.
+  std::function<bool(const std::string& bucket)> will_have{};
 };
 
 /// Reports what cannot be carried over. Throws `obstacle` if the source refuses a request.

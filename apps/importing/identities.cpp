@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "runtime/policy/translation.hpp"
 
 #include <fmt/format.h>
 
@@ -118,6 +119,12 @@ private:
         is_new ? fields_by_name{} : listed("ListAttached" + kind + "Policies", {who}, "PolicyName");
     const auto groups = is_new || kind == "Group" ? fields_by_name{}
                                                   : listed("ListGroupsForUser", {who}, "GroupName");
+    const fields disabling{who, {"PolicyName", policy::disabling_policy}};
+    const auto is_disabled = !is_new && has_inline_policy(kind, disabling);
+    if (wanted.is_disabled && !is_disabled)
+      change("Put" + kind + "Policy", {who,
+                                       {"PolicyName", policy::disabling_policy},
+                                       {"PolicyDocument", policy::denial_of_all}});
     for (const auto& one : wanted.policies)
       if (!attached.contains(one))
         change("Attach" + kind + "Policy", {who, {"PolicyArn", policies_.at(one).at("Arn")}});
@@ -129,6 +136,15 @@ private:
     for (const auto& [one, about] : groups)
       if (!wanted.groups.contains(one) && is_ours(about))
         change("RemoveUserFromGroup", {who, {"GroupName", one}});
+    if (is_disabled && !wanted.is_disabled) change("Delete" + kind + "Policy", disabling);
+  }
+
+  bool has_inline_policy(const std::string& kind, const fields& named) try {
+    in_.iam("Get" + kind + "Policy", named, "none");
+    return true;
+  } catch (const obstacle& met) {
+    if (!std::string_view(met.what()).contains("NoSuchEntity")) throw;
+    return false;
   }
 
   /// IAM does not show secrets, so they are not compared.
@@ -150,6 +166,8 @@ private:
       fields wish{{"UserName", user}, {"AccessKeyId", id}, {"SecretAccessKey", key.secret}};
       if (key.is_limited) wish["Limited"] = "true";
       if (!key.is_active) wish["Inactive"] = "true";
+      if (!key.name.empty()) wish["Name"] = key.name;
+      if (!key.description.empty()) wish["Description"] = key.description;
       if (!key.policy.empty()) wish["PolicyDocument"] = key.policy;
       if (key.expires_ms != 0) wish["Expiration"] = s3::exact_iso_time(key.expires_ms);
       attempt("access key", id, [&] { change("ImportAccessKey", wish); });

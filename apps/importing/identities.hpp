@@ -13,10 +13,12 @@ struct identity_plan {
     bool is_active = true, is_limited = false;
     std::string policy{};
     std::int64_t expires_ms = 0;
+    std::string name{}, description{};
   };
   struct holder {
     std::set<std::string> policies{}, groups{};
     std::map<std::string, key> keys{};
+    bool is_disabled = false;
   };
   std::map<std::string, std::string> policies;
   std::map<std::string, holder> groups, users;

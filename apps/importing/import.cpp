@@ -21,6 +21,8 @@ struct bucket_job {
   std::vector<bucket_setting> settings{};
   bool has_ended = false;  ///< an earlier run has finished its import
   bool has_failed = false;
+  bool is_complete = false;                ///< its pass has met no problem
+  std::optional<pass_totals> unchanged{};  ///< of a last pass that has found nothing to do
 
   const std::string& name() const { return from->name(); }
 };
@@ -36,18 +38,25 @@ public:
     if (wish_.identities) users_ = plan_identities(*wish_.identities, wish_.root_user, review, to_);
     const auto names = bucket_names();
     for (const auto& name : names)
-      or_leave_out(name, [&] { jobs_.push_back(examine(name, review)); });
+      or_leave_out(name, [&] { jobs_.push_back(examine(name, names, review)); });
     if (is(pass_kind::plan)) {
       import_identities(names);
       each_bucket([&](bucket_job& job) { show_plan(job); });
     }
-    review.expect_safe();
+    if (to_.must_stop())
+      throw std::runtime_error{
+          "nothing was imported; the lines that begin with \"stops the import\" say what to do"};
+    review.expect_all_used();
     if (is(pass_kind::plan)) return;
     import_identities(names);
     if (!is(pass_kind::compare_all)) each_bucket([&](bucket_job& job) { copy(job); });
     if (is(pass_kind::copy)) return;
     each_bucket([&](bucket_job& job) { compare(job); });
     if (wish_.buckets.empty()) report_deleted_buckets(names);
+  }
+
+  bool has_open_buckets() const {
+    return jobs_.empty() || !std::ranges::all_of(jobs_, &bucket_job::has_ended);
   }
 
 private:
@@ -100,11 +109,27 @@ private:
           fmt::format("it was imported from {}; if that is the same store, give --again", source)};
   }
 
-  bucket_job examine(const std::string& name, policy_review& review) {
+  /// The source's policy and lifecycle rules would expose or delete the bucket's own objects. An
+  /// operator may have created an empty bucket for its class or its key.
+  void expect_unused(const v1::BucketRecord& bucket) {
+    const auto is_imported = !origin_setting.of(bucket).value_or(Origin()).source().empty();
+    if (is_imported || wish_.into.contains(bucket.name()) || is(pass_kind::compare_all) ||
+        (bucket.policy().empty() && !cluster_listing(cluster_, bucket.id()).peek()))
+      return;
+    to_.stop(fmt::format(
+        "bucket {0}: this cluster has its own bucket of that name, with objects or a policy; name "
+        "the other buckets with --bucket, or give --into {0} to merge them under the source's "
+        "settings",
+        bucket.name()));
+  }
+
+  bucket_job examine(const std::string& name, const std::set<std::string>& all,
+                     policy_review& review) {
     if (!s3::valid_bucket_name(name)) throw obstacle{"S3 does not allow its name"};
     bucket_job job{std::make_unique<source_bucket>(from_, name)};
     if (const auto held = cluster_.find_bucket(name)) {
       expect_usable(*held);
+      expect_unused(*held);
       job.has_ended = !wish_.again && origin_setting.of(*held).value_or(Origin()).finished();
     }
     settings_wish wanted{
@@ -112,7 +137,10 @@ private:
         .policies = {.account = wish_.account,
                      .has_user = [this](const std::string& user) { return has_user(user); }},
         .region = wish_.region,
-        .shows_changes = is(pass_kind::plan)};
+        .is_plan = is(pass_kind::plan),
+        .may_notify = [&](const std::string& target) { return wish_.may_notify(target, name); },
+        .will_have =
+            [&](const std::string& one) { return all.contains(one) || cluster_.find_bucket(one); }};
     if (wish_.quotas) wanted.quota = wish_.quotas->contains(name) ? wish_.quotas->at(name) : 0;
     job.settings = read_settings(*job.from, wanted, review, to_);
     return job;
@@ -190,6 +218,7 @@ private:
 
   void copy(bucket_job& job) {
     if (job.has_ended && is(pass_kind::last)) return;
+    if (job.has_ended && wish_.pass.carries_details) return compare_details(job);
     if (job.has_ended)
       throw obstacle{"its import has ended; --again would undo what clients have deleted since"};
     if (!cluster_.find_bucket(job.name())) in_.put(job.name(), "", "");
@@ -201,12 +230,21 @@ private:
     const auto all = pass(job, wish_.pass.kind);
     auto line = fmt::format("bucket {}: copied {} versions and markers, {}", job.name(), all.copied,
                             amount(all.copied_bytes));
-    if (is(pass_kind::last))
-      line += fmt::format("; updated {}, deleted {}", all.updated, all.deleted);
+    if (wish_.pass.carries_details) line += fmt::format("; updated {}", all.updated);
+    if (is(pass_kind::last)) line += fmt::format("; deleted {}", all.deleted);
     if (all.vanished > 0)
       line += fmt::format("; the source has changed {} meanwhile", all.vanished);
     to_.say(line);
-    if (problems() == before) complete_.insert(job.name());
+    job.is_complete = problems() == before;
+    if (all.unequal_keys == 0) job.unchanged = all;
+  }
+
+  /// Clients may have changed them here since the switch, so nothing is written.
+  void compare_details(bucket_job& job) {
+    const auto before = problems();
+    pass(job, pass_kind::compare_details);
+    to_.say(fmt::format("bucket {}: the tags, locks and metadata of its imported versions {}",
+                        job.name(), problems() == before ? "are equal" : "differ"));
   }
 
   void withhold_lifecycle(bucket_job& job) {
@@ -221,9 +259,13 @@ private:
 
   void compare(bucket_job& job) {
     const auto before = problems();
-    // A last pass has just compared the details of each version.
     const auto is_fresh = is(pass_kind::last) && !job.has_ended;
-    const auto all = pass(job, is_fresh ? pass_kind::compare_listings : pass_kind::compare_all);
+    const auto reads_details =
+        is(pass_kind::compare_all) || (job.has_ended && wish_.pass.carries_details);
+    const auto all = job.unchanged ? *job.unchanged
+                                   : pass(job, reads_details ? pass_kind::compare_all
+                                                             : pass_kind::compare_listings);
+    if (problems() == before) compare_current_objects(*job.from, cluster_, record_of(job), to_);
     if (is_fresh) {
       mention_open_uploads(job);
       if (all.conflicts > 0) withhold_lifecycle(job);
@@ -235,7 +277,7 @@ private:
       for (const auto& name : unapplied_settings(job.settings, record_of(job)))
         to_.differ(fmt::format("bucket {}: its setting {} is not imported", job.name(), name));
     }
-    const auto is_equal = problems() == before && (!is_fresh || complete_.contains(job.name()));
+    const auto is_equal = problems() == before && (!is_fresh || job.is_complete);
     if (is_equal && is_fresh) mark_bucket(cluster_, record_of(job), from_.url, true);
     to_.say(fmt::format("{}; {}", contents(job, all),
                         is_equal ? "both sides are equal" : "the two sides differ"));
@@ -256,14 +298,15 @@ private:
   report& to_;
   identity_plan users_;
   std::vector<bucket_job> jobs_;
-  std::set<std::string> complete_;  ///< buckets whose pass has met no problem
 };
 
 }  // namespace
 
-void run_import(const import_wish& wish, const source_store& from, destination& cluster,
+bool run_import(const import_wish& wish, const source_store& from, destination& cluster,
                 account& in, report& to) {
-  importer(wish, from, cluster, in, to).run();
+  importer one(wish, from, cluster, in, to);
+  one.run();
+  return one.has_open_buckets();
 }
 
 }  // namespace dunlin::importing

@@ -15,12 +15,15 @@ struct import_wish {
   std::optional<std::map<std::string, std::uint64_t>> quotas{};
   std::map<std::string, std::string> replaced_policies{};
   std::set<std::string> without{};
+  std::set<std::string>
+      into{};  ///< buckets of the cluster that may be written although they are in use
+  std::function<bool(const std::string& target, const std::string& bucket)> may_notify{};
   bool again = false;  ///< also writes to buckets whose import has ended, or had another source
 };
 
 /// The report says whether anything differs or is left out. Throws std::runtime_error if the
-/// import must stop.
-void run_import(const import_wish& wish, const source_store& from, destination& cluster,
+/// import must stop. Returns false if the import of all its buckets had ended before.
+bool run_import(const import_wish& wish, const source_store& from, destination& cluster,
                 account& in, report& to);
 
 }  // namespace dunlin::importing

@@ -35,10 +35,10 @@ struct key_plan {
   struct pair {
     version in_source, in_cluster;
   };
-  std::vector<copy> copies;            ///< the oldest first
-  std::vector<pair> alike;             ///< as far as listings show
-  std::vector<version> deleted;        ///< were imported, and the source no longer lists them
-  std::vector<std::string> conflicts;  ///< differences that an import must not or cannot remove
+  std::vector<copy> copies;              ///< the oldest first
+  std::vector<pair> alike;               ///< as far as listings show
+  std::vector<version> deleted{};        ///< were imported, and the source no longer lists them
+  std::vector<std::string> conflicts{};  ///< differences that an import must not or cannot remove
 
   bool is_empty() const { return copies.empty() && deleted.empty() && conflicts.empty(); }
 };

@@ -127,11 +127,22 @@ minio_identities::group group_in(const export_entry& one) {
 minio_identities::service_account service_account_in(const export_entry& one) {
   minio_identities::service_account made{one.text("parent"), one.text("secretKey"),
                                          one.is_enabled()};
+  // MinIO of 2023 has keys that expire, and exports them without this field.
+  if (!one.value.as_object().contains("expiration")) made.expires_ms.reset();
   if (one.find("expiration")) {
     const auto time = policy::parse_iso_time(one.text("expiration"));
     if (!time) throw one.malformed("expiration");
     made.expires_ms = std::max<std::int64_t>(*time, 0);
   }
+  // A label here is one line.
+  const auto label = [&](std::string_view field) {
+    auto text = one.find(field) ? one.text(field) : "";
+    std::ranges::replace_if(
+        text, [](unsigned char letter) { return letter < ' '; }, ' ');
+    return text;
+  };
+  made.name = label("name");
+  made.description = label("description");
   const auto* claims = one.find("claims");
   const export_entry claimed{one.name, claims ? *claims : nullptr};
   if (const auto* given = one.find("sessionPolicy")) {

@@ -21,8 +21,9 @@ struct minio_identities {
   struct service_account {
     std::string parent, secret;
     bool is_enabled = false;
-    std::optional<std::string> policy{};  ///< absent: it has all rights of its parent
-    std::int64_t expires_ms = 0;          ///< 0: never
+    std::optional<std::string> policy{};         ///< absent: it has all rights of its parent
+    std::optional<std::int64_t> expires_ms = 0;  ///< 0: never; absent: the export does not say
+    std::string name{}, description{};
   };
   std::map<std::string, std::string> policies;
   std::map<std::string, user> users;

@@ -5,13 +5,16 @@
 namespace dunlin::importing {
 
 std::string policy_review::translate(const std::string& name, const std::string& json,
-                                     policy_origin from) {
+                                     policy::policy_origin from) {
   const auto replacement = replacements_.extract(name);
+  from.is_for_dunlin = !replacement.empty();
   if (replacement) from.is_minio = false;
-  const auto made = translate_policy(replacement ? replacement.mapped() : json, from);
+  const auto made = policy::translate_policy(replacement ? replacement.mapped() : json, from);
   if (!made.refusal.empty()) {
-    refused_.insert(name);
-    to_.say(fmt::format("stops the import: {:?}: {}", name, made.refusal));
+    to_.stop(
+        fmt::format("{0:?}: {1}; write a policy for Dunlin, and give it with --replace-policy "
+                    "{0}=FILE",
+                    name, made.refusal));
     return {};
   }
   if (shows_all_) {
@@ -25,12 +28,7 @@ std::string policy_review::translate(const std::string& name, const std::string&
   return made.document;
 }
 
-void policy_review::expect_safe() const {
-  if (!refused_.empty())
-    throw std::runtime_error{fmt::format(
-        "nothing was imported, because somebody could gain rights; write a policy for Dunlin, and "
-        "give it with --replace-policy {}=FILE",
-        *refused_.begin())};
+void policy_review::expect_all_used() const {
   if (!replacements_.empty())
     throw std::runtime_error{
         fmt::format("nothing was imported: --replace-policy names {:?}, which --plan does not list",

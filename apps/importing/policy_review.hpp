@@ -1,8 +1,8 @@
 /// POLICY REVIEW: translates all policies before anything is written, and shows the result.
 #pragma once
 
-#include "apps/importing/policy_translation.hpp"
 #include "apps/importing/report.hpp"
+#include "runtime/policy/translation.hpp"
 
 #include <map>
 #include <set>
@@ -16,16 +16,16 @@ public:
       : to_{to}, shows_all_{shows_all}, replacements_{std::move(replacements)} {}
 
   /// `name` is "policy/NAME", "key/ID" or "bucket/NAME". An empty result has no statement.
-  std::string translate(const std::string& name, const std::string& json, policy_origin from);
+  std::string translate(const std::string& name, const std::string& json,
+                        policy::policy_origin from);
 
-  /// Throws std::runtime_error if a Deny would be lost, or if a replacement was not used.
-  void expect_safe() const;
+  /// Throws std::runtime_error if a replacement was not used.
+  void expect_all_used() const;
 
 private:
   report& to_;
   bool shows_all_;
   std::map<std::string, std::string> replacements_;
-  std::set<std::string> refused_;
 };
 
 }  // namespace dunlin::importing

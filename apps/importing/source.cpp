@@ -3,11 +3,9 @@
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/metadata.hpp"
-#include "actors/s3_gateway/version_id.hpp"
 #include "apps/importing/report.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/piece.hpp"
-#include "runtime/policy/iso_time.hpp"
 #include "runtime/text.hpp"
 
 #include <fmt/format.h>
@@ -20,9 +18,6 @@ namespace {
 using plain_text::percent_encoded;
 using s3_client::web_answer;
 
-constexpr std::string_view first_page = "encoding-type=url&versions=";
-constexpr std::size_t object_key_bytes_max = 1024;
-
 s3_client::client_options options_for(const source_store& store, const std::string& bucket) {
   return {.url = {store.url, store.url + "/" + percent_encoded(bucket), ""},
           .keys = store.keys,
@@ -32,6 +27,10 @@ s3_client::client_options options_for(const source_store& store, const std::stri
           .answer_bytes_max = 2 * piece_bytes_max};
 }
 
+struct no_answer : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 /// Throws s3_client::failure only for a refusal.
 web_answer read_now(s3_client::client& from, s3_client::client::reading wish) {
   try {
@@ -39,7 +38,7 @@ web_answer read_now(s3_client::client& from, s3_client::client::reading wish) {
     reading.start();
     return reading.take();
   } catch (const s3_client::failure& met) {
-    if (met.status == 0) throw std::runtime_error{"the source does not answer: " + met.why};
+    if (met.status == 0) throw no_answer{"the source does not answer: " + met.why};
     throw;
   }
 }
@@ -48,38 +47,16 @@ obstacle refusal_of(const s3_client::failure& met) {
   return obstacle{fmt::format("the source answers {:?}", met.why)};
 }
 
+bool is_unknown_request(const s3_client::failure& met) {
+  return (met.status == 404 && met.code != "NoSuchBucket") || met.status == 405 ||
+         met.status == 501;
+}
+
 /// The gateway's readers of headers take a request.
 http::request headers_of(const web_answer& answer) {
   http::request made;
   for (const auto& [name, value] : answer.headers)
     made.headers.push_back({name, value});
-  return made;
-}
-
-std::string bare_etag(std::string_view text) {
-  std::string etag(text);
-  std::erase(etag, '"');
-  return etag;
-}
-
-std::int64_t time_in(std::string_view text) {
-  const auto time = policy::parse_iso_time(text);
-  if (!time) throw obstacle{fmt::format("the source gives the time {:?}", text)};
-  return *time;
-}
-
-version version_in(const pugi::xml_node& node) {
-  version made{node.child_value("VersionId")};
-  if (made.id.empty()) made.id = "null";
-  made.modified_ms = time_in(node.child_value("LastModified"));
-  made.is_marker = std::string_view(node.name()) == "DeleteMarker";
-  if (!s3::may_be_a_version(made.id))
-    throw obstacle{fmt::format("the source lists the version id {:?}", made.id)};
-  if (made.is_marker) return made;
-  const auto size = s3::parse_number(node.child_value("Size"), UINT64_MAX);
-  if (!size) throw obstacle{"the source lists a version without a size"};
-  made.size = *size;
-  made.etag = bare_etag(node.child_value("ETag"));
   return made;
 }
 
@@ -116,9 +93,12 @@ v1::ObjectRecord record_in(const http::request& head, const version& which) {
     throw obstacle{fmt::format("its metadata cannot be stored: {}", why.message)};
   }
   read_lock(head, made);
-  if (const auto tier = s3::header_text(head, "x-amz-storage-class"); classes::is_colder_tier(tier))
+  if (const auto tier = s3::header_text(head, "x-amz-storage-class"); classes::is_kept_tier(tier))
     made.set_storage_class(std::string(tier));
-  if (s3::find_header(head, "x-amz-server-side-encryption")) made.mutable_encryption();
+  if (const auto* method = s3::find_header(head, "x-amz-server-side-encryption")) {
+    made.mutable_encryption();
+    if (*method != "AES256") made.mutable_encryption()->mutable_kms();
+  }
   return made;
 }
 
@@ -143,60 +123,31 @@ std::optional<std::vector<std::string>> source_store::list_buckets() const {
   return names;
 }
 
-version_page parse_version_page(const std::string& body) {
-  pugi::xml_document said;
-  const bool is_xml = said.load_buffer(body.data(), body.size(),
-                                       pugi::parse_default | pugi::parse_ws_pcdata_single);
-  const auto root = said.child("ListVersionsResult");
-  const std::string_view truncated = root.child_value("IsTruncated");
-  if (!is_xml || (truncated != "true" && truncated != "false"))
-    throw obstacle{"the source's listing of versions is malformed"};
-  const auto is_encoded = std::string_view(root.child_value("EncodingType")) == "url";
-  const auto decoded = [&](const char* text) {
-    try {
-      return is_encoded ? s3::form_decoded(text) : std::string(text);
-    } catch (const s3::failure&) {
-      throw obstacle{fmt::format("the source lists the malformed key {:?}", text)};
-    }
-  };
-  version_page page;
-  for (const auto& node : root.children()) {
-    if (const std::string_view kind = node.name(); kind != "Version" && kind != "DeleteMarker")
-      continue;
-    auto key = decoded(node.child_value("Key"));
-    if (key.empty() || key.size() > object_key_bytes_max)
-      throw obstacle{fmt::format("the source lists the key {:?}", key)};
-    if (page.keys.empty() || page.keys.back().key != key) page.keys.push_back({std::move(key)});
-    page.keys.back().all.push_back(version_in(node));
-  }
-  if (truncated == "false") return page;
-  const auto key = decoded(root.child_value("NextKeyMarker"));
-  const std::string id = root.child_value("NextVersionIdMarker");
-  if (key.empty()) throw obstacle{"the source's listing does not say where it goes on"};
-  page.next_query = fmt::format("encoding-type=url&key-marker={}&{}versions=", percent_encoded(key),
-                                id.empty() ? "" : "version-id-marker=" + percent_encoded(id) + "&");
-  return page;
-}
-
 source_bucket::source_bucket(const source_store& store, std::string name)
     : name_{std::move(name)}, client_{store.channel, options_for(store, name_)} {
   try {
-    const auto answer = read_now(client_, {.query = "versioning="});
-    is_minio_ = s3::header_text(headers_of(answer), "server").starts_with("MinIO");
+    const auto answer =
+        read_now(client_, {.query = "versioning=", .headers = {"origin: https://any.invalid"}});
+    const auto head = headers_of(answer);
+    is_minio_ = s3::header_text(head, "server").starts_with("MinIO");
+    allows_all_origins_ = s3::find_header(head, "access-control-allow-origin") != nullptr;
     pugi::xml_document said;
     said.load_buffer(answer.body.data(), answer.body.size());
     versioning_ = said.document_element().child_value("Status");
   } catch (const s3_client::failure& met) {
     if (met.status != 501) throw refusal_of(met);
   }
+  is_minio_ = is_minio_ || has_minios_acl();
 }
 
-web_answer source_bucket::send(reading wish) {
-  try {
-    return read_now(client_, std::move(wish));
-  } catch (const s3_client::failure& met) {
-    throw refusal_of(met);
-  }
+/// A proxy may replace the header Server. MinIO has no ACLs, and shows one of a form of its own.
+bool source_bucket::has_minios_acl() try {
+  const auto answer = read_now(client_, {.query = "acl="});
+  return answer.body.contains("<Type>CanonicalUser</Type>");
+} catch (const s3_client::failure& met) {
+  // MinIO asks for the right to read the policy, so a refusal hides no policy.
+  if (met.is_transient) throw refusal_of(met);
+  return false;
 }
 
 std::optional<std::string> source_bucket::setting(const std::string& subresource) {
@@ -206,16 +157,25 @@ std::optional<std::string> source_bucket::setting(const std::string& subresource
     if (answer.body.find("<ListBucketResult") != std::string::npos) return std::nullopt;
     return std::move(answer.body);
   } catch (const s3_client::failure& met) {
-    if ((met.status == 404 && met.code != "NoSuchBucket") || met.status == 405 || met.status == 501)
-      return std::nullopt;
+    if (is_unknown_request(met)) return std::nullopt;
     throw refusal_of(met);
   }
 }
 
-version_page source_bucket::list(const std::string& query) {
-  auto page =
-      parse_version_page(send({.query = query.empty() ? std::string(first_page) : query}).body);
-  if (!query.empty() && page.next_query == query)
+std::optional<version_page> source_bucket::list(listing_kind kind, const std::string& query) {
+  const auto is_first = query.empty();
+  web_answer answer;
+  try {
+    answer = read_now(client_, {.query = is_first ? first_query(kind) : query});
+  } catch (const s3_client::failure& met) {
+    if (is_first && is_unknown_request(met)) return std::nullopt;
+    throw refusal_of(met);
+  }
+  // A store that does not know the subresource lists the objects.
+  if (is_first && kind == listing_kind::versions && answer.body.contains("<ListBucketResult"))
+    return std::nullopt;
+  auto page = parse_page(kind, answer.body);
+  if (!is_first && page.next_query == query)
     throw obstacle{"the source's listing makes no progress"};
   return page;
 }
@@ -223,7 +183,7 @@ version_page source_bucket::list(const std::string& query) {
 source_bucket::reading source_bucket::about(const std::string& key, const version& which,
                                             const std::string& query) const {
   reading made{key, query};
-  if (!which.is_null() || !versioning_.empty())
+  if (!which.is_null() || (!versioning_.empty() && lists_versions))
     made.query += (query.empty() ? "versionId=" : "&versionId=") + percent_encoded(which.id);
   return made;
 }
@@ -232,6 +192,9 @@ web_answer source_bucket::send_about_version(reading wish) {
   const auto is_head = wish.is_head;
   try {
     return read_now(client_, std::move(wish));
+  } catch (const no_answer& why) {
+    setting("versioning");  // throws unless only this version is affected
+    throw obstacle{why.what()};
   } catch (const s3_client::failure& met) {
     if (met.status == 404 || met.status == 405 || met.status == 412 || met.status == 416)
       throw vanished{};

@@ -1,11 +1,11 @@
 /// SOURCE: the store that is imported. It makes only GET and HEAD requests. Thread safe.
 #pragma once
 
-#include "apps/importing/key_plan.hpp"
+#include "apps/importing/source_listing.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "runtime/s3_client/client.hpp"
 
-#include <deque>
+#include <atomic>
 
 namespace dunlin::importing {
 
@@ -22,14 +22,6 @@ struct source_store {
   std::optional<std::vector<std::string>> list_buckets() const;
 };
 
-/// One page of ListObjectVersions, in the order of the document.
-struct version_page {
-  std::deque<key_versions> keys;  ///< the last one may continue on the next page
-  std::string next_query;         ///< empty: this is the last page
-};
-/// Throws `obstacle` if the document is malformed.
-version_page parse_version_page(const std::string& body);
-
 /// All functions throw `obstacle` if the source refuses, and those on versions also `vanished`.
 /// They throw std::runtime_error if it does not answer.
 class source_bucket {
@@ -38,16 +30,21 @@ public:
 
   const std::string& name() const { return name_; }
   bool is_minio() const { return is_minio_; }
+  /// Whether it lets pages of any origin read its replies.
+  bool allows_all_origins() const { return allows_all_origins_; }
   /// "Enabled", "Suspended", or empty. It is read once.
   const std::string& versioning() const { return versioning_; }
   /// Returns nothing if the bucket does not have that setting.
   std::optional<std::string> setting(const std::string& subresource);
 
-  /// An empty query asks for the first page.
-  version_page list(const std::string& query);
+  /// An empty query asks for the first page. Returns nothing if the source lacks such listings.
+  std::optional<version_page> list(listing_kind kind, const std::string& query);
+  /// Cleared by who finds that it cannot. Its current objects then count as null versions.
+  std::atomic<bool> lists_versions = true;
 
   /// Returns all that an ObjectRecord says about the version, except where its bytes are.
-  /// Its `encryption` is present and empty if the source encrypts the version.
+  /// Its `encryption` is present if the source encrypts the version, and has `kms` unless that is
+  /// SSE-S3.
   /// `bytes`, if it is given, receives the whole version.
   v1::ObjectRecord describe(const std::string& key, const version& which,
                             std::string* bytes = nullptr);
@@ -63,11 +60,11 @@ public:
 private:
   using reading = s3_client::client::reading;
   reading about(const std::string& key, const version& which, const std::string& query = {}) const;
-  s3_client::web_answer send(reading wish);
+  bool has_minios_acl();
   s3_client::web_answer send_about_version(reading wish);
 
   std::string name_, versioning_;
-  bool is_minio_ = false;
+  bool is_minio_ = false, allows_all_origins_ = false;
   s3_client::client client_;
 };
 

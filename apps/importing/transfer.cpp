@@ -1,5 +1,6 @@
 #include "apps/importing/transfer.hpp"
 
+#include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/importing/report.hpp"
 #include "messages/bucket_settings.hpp"
@@ -132,8 +133,9 @@ private:
 
   void describe(std::string* bytes) {
     record_ = by_.from_.describe(item_.key(), wanted_, bytes);
-    // The ETag of a version that the source encrypts need not be an MD5.
-    checks_etag_ = by_.options_.checks_etags && !record_.has_encryption() &&
+    if (record_.has_checksum()) checksum_.emplace(record_.checksum().algorithm());
+    // Under a KMS key, the ETag is no MD5.
+    checks_etag_ = by_.options_.checks_etags && !record_.encryption().has_kms() &&
                    crypto::from_hex(wanted_.etag.substr(0, md5_digits)) &&
                    (wanted_.etag.size() == md5_digits || parts_in(wanted_.etag) > 0);
     if (!record_.has_encryption() && !encrypts_by_default(by_.bucket_)) return;
@@ -152,6 +154,12 @@ private:
       throw obstacle{
           "its bytes do not match its ETag; if the source's ETags are no MD5 sums, give "
           "--no-etag-check"};
+  }
+
+  void expect_checksum() {
+    if (checksum_ &&
+        s3::checksum_text(checksum_->finish()) != s3::checksum_text(record_.checksum()))
+      throw obstacle{"its bytes do not match its checksum"};
   }
 
   /// It only borrows the bytes, so that they need no copy to be hashed afterwards.
@@ -182,6 +190,8 @@ private:
       const auto md5 = crypto::md5::of(bytes);
       expect_etag(parts_in(wanted_.etag) == 1 ? crypto::md5::of(md5) : md5);
     }
+    if (checksum_) checksum_->update(bytes);
+    expect_checksum();
     if (bytes.empty()) return;
     const auto& nonce = record_.encryption().nonce();
     if (bytes.size() > by_.options_.small_bytes) {
@@ -223,6 +233,7 @@ private:
       expect_etag(crypto::md5::of(part_sums_));
     else if (parts <= 1)
       expect_etag(parts == 1 ? crypto::md5::of(sum_.finish()) : sum_.finish());
+    expect_checksum();
   }
 
   /// Returns the parts that an interrupted run has written.
@@ -275,6 +286,7 @@ private:
       const auto size = sizes[number - 1];
       if (const auto old = kept.find(number); old != kept.end() && old->second.size() == size) {
         finish_pieces();
+        checksum_.reset();  // The ETag still covers this part.
         const auto sum = crypto::from_hex(old->second.etag());
         part_sums_ += sum ? *sum : "";
       } else {
@@ -323,6 +335,7 @@ private:
     under_way_.pop_front();
     const auto done = oldest.result.get();
     sum_.update(done.plain);
+    if (checksum_) checksum_->update(done.plain);
     layout_.MergeFrom(done.layout);
     if (oldest.ends_part) finish_part(std::move(*oldest.ends_part));
   }
@@ -350,6 +363,7 @@ private:
   std::string data_key_, part_sums_;
   bool checks_etag_ = false, has_source_parts_ = false;
   crypto::md5 sum_;
+  std::optional<s3::running_checksum> checksum_;
   v1::Layout layout_;
   std::deque<piece> under_way_;  ///< the last member, because its threads use the others
 };

@@ -17,6 +17,10 @@ inline constexpr std::array<std::string_view, 7> tier_names{
 
 /// Returns whether it is one of `tier_names`, other than STANDARD.
 bool is_colder_tier(std::string_view storage_class);
+/// Returns whether an object keeps this name. REDUCED_REDUNDANCY is stored like STANDARD.
+inline bool is_kept_tier(std::string_view storage_class) {
+  return is_colder_tier(storage_class) || storage_class == "REDUCED_REDUNDANCY";
+}
 /// S3's clients expect that an object of such a storage class must be restored before it is read.
 bool is_archive_tier(std::string_view storage_class);
 

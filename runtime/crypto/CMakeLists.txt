@@ -4,3 +4,4 @@ dunlin_library(crypto LEAN GROUP crypto SOURCES hash.cpp random.cpp cluster_ca.c
 find_path(CRCUTIL_HEADERS crcutil/generic_crc.h REQUIRED)
 include_directories(SYSTEM ${CRCUTIL_HEADERS})
 dunlin_library(crc32 LEAN GROUP crypto SOURCES crc32.cpp crc64.cpp xxhash.cpp LINK dunlin_options Boost::headers PkgConfig::ISAL PkgConfig::XXHASH)
+dunlin_library(minio_envelope LEAN SOURCES minio_envelope.cpp LINK OpenSSL::Crypto PkgConfig::ARGON2)

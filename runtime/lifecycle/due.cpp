@@ -78,7 +78,8 @@ std::string_view transition_due(const v1::LifecycleRules& all, const subject& wh
   // As in S3, smaller objects stay unless the rule has a size filter of its own.
   constexpr std::uint64_t usual_size_min = 128U << 10U;
   const auto coldness = [](std::string_view name) {
-    return std::ranges::find(classes::tier_names, classes::tier_text(name));
+    return std::ranges::find(classes::tier_names,
+                             classes::is_colder_tier(name) ? name : "STANDARD");
   };
   auto coldest = present;
   for (const auto& rule : all.rules()) {

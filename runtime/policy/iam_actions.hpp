@@ -7,6 +7,7 @@
 namespace dunlin::policy {
 
 inline constexpr std::string_view actions_of_iam =
+    "ImportAccessKey "  // Dunlin's own
     "AcceptDelegationRequest AcquireRole AddClientIDToOpenIDConnectProvider "
     "AddRoleToInstanceProfile AddUserToGroup AssociateDelegationRequest AttachGroupPolicy "
     "AttachRolePolicy AttachUserPolicy ChangePassword CreateAccessKey CreateAccountAlias "

@@ -78,6 +78,9 @@ http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecor
       "x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(order.form())),
       "content-length: " + std::to_string(order.form().size())};
   if (is_iam) lines.emplace_back("content-type: application/x-www-form-urlencoded");
+  // An import must not lose a rule because its target is down at that moment.
+  if (order.setting() == "notification")
+    lines.emplace_back("x-amz-skip-destination-validation: true");
   const http::signer root{key.access_key(), key.secret(), region, is_iam ? "iam" : "s3"};
   http::add_signature(
       {.method = made.method, .url = "http://localhost" + made.target, .signed_by = &root},

@@ -72,6 +72,7 @@ constexpr auto described_unless_default =
                                      "region.offline_max",
                                      "region.replication_per_second",
                                      "s3.any_host",
+                                     "s3.cors_origins",
                                      "s3.lifecycle_day",
                                      "s3.list_reachable_buckets",
                                      "s3.object_ownership",

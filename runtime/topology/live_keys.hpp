@@ -39,6 +39,7 @@ inline constexpr auto live_keys = std::to_array<std::string_view>({
     "pool",
     "region",
     "s3.any_host",
+    "s3.cors_origins",
     "s3.domain",
     "s3.list_reachable_buckets",
     "s3.object_bytes_max",

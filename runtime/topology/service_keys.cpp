@@ -30,6 +30,17 @@ static void read_networks(table_reader& from, const std::string& key,
                   "write for example \"10.0.0.7\" or \"10.0.0.0/24\"");
 }
 
+static void read_origins(table_reader& from, const std::string& key,
+                         std::vector<std::string>& into) {
+  from.texts(key, into);
+  for (const auto& one : into)
+    if (const auto stars = std::ranges::count(one, '*');
+        stars > 1 || (stars == 0 && !one.contains("://")) || one.contains(' ') ||
+        std::ranges::count(one, '/') != (one.contains("://") ? 2 : 0))
+      from.refuse(key, fmt::format("'{}' is not an origin", one),
+                  R"(write for example "https://app.example.org", without a final slash, or "*")");
+}
+
 void read_s3_section(file_reader& file) {
   auto from = file.section("s3");
   auto& to = file.options();
@@ -58,6 +69,7 @@ void read_s3_section(file_reader& file) {
     from.refuse("object_ownership", fmt::format("'{}' is unknown", mode),
                 "give BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
   from.flag("list_reachable_buckets", to.list_reachable_buckets);
+  read_origins(from, "cors_origins", to.cors_origins);
   from.flag("signature_v2", to.signature_v2);
   from.duration("lifecycle_day", to.lifecycle_day, std::chrono::seconds(1), std::chrono::days(1));
   from.number("requests_max", to.requests_max, 1, 65536);

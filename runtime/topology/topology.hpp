@@ -241,6 +241,7 @@ struct settings {
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
   /// ListBuckets then shows a user without that right the buckets that the user can reach.
   bool list_reachable_buckets = false;
+  std::vector<std::string> cors_origins;  ///< may use the buckets that have no CORS rules
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 
   std::uint32_t partitions = 3;          ///< besides the root partition

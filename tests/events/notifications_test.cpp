@@ -10,12 +10,13 @@
 
 namespace dunlin::testkit {
 
-TEST(Notifications, ARecordHasTheFieldsOfAws) {
+TEST(Notifications, ARecordHasTheFieldsOfAwsAndMinio) {
   event_world world;
   enable_versioning(world, "data");
   world.notify(boost::replace_all_copy(notification_rule("hook", "a+b/%22"), "<Queue>",
                                        "<Id>mine</Id><Queue>"));
-  const auto put = world.s3("PUT", "a%20b/%22%2B", "", "abc");
+  const auto put = world.s3("PUT", "a%20b/%22%2B", "", "abc",
+                            {{"Content-Type", "text/plain"}, {"x-amz-meta-taken-at", "noon"}});
   world.ledger.drain();
   const auto& event = world.ledger.events.at(0);
   const auto version = header_in(put, "x-amz-version-id"),
@@ -28,7 +29,9 @@ TEST(Notifications, ARecordHasTheFieldsOfAws) {
           "eventName": "ObjectCreated:Put", "userIdentity": {{"principalId": "root"}}, "requestParameters": {{"sourceIPAddress": "127.0.0.1"}},
           "responseElements": {{"x-amz-request-id": "{}", "x-amz-id-2": "{}"}}, "s3": {{"s3SchemaVersion": "1.0", "configurationId": "mine",
           "bucket": {{"name": "data", "ownerIdentity": {{"principalId": "root"}}, "arn": "arn:aws:s3:::data"}},
-          "object": {{"key": "a+b/%22%2B", "size": 3, "eTag": "900150983cd24fb0d6963f7d28e17f72", "versionId": "{}", "sequencer": "{:016X}"}}}}}}]}})",
+          "object": {{"key": "a+b/%22%2B", "size": 3, "eTag": "900150983cd24fb0d6963f7d28e17f72", "versionId": "{}", "sequencer": "{:016X}",
+          "contentType": "text/plain", "userMetadata": {{"content-type": "text/plain", "X-Amz-Meta-Taken-At": "noon"}}}}}}}}],
+          "EventName": "s3:ObjectCreated:Put", "Key": "data/a b/\"+"}})",
           time, header_in(put, "x-amz-request-id"), world.leader_of(1), version,
           std::stoull(version, nullptr, 16))));
 }

@@ -112,11 +112,13 @@ protected:
   }
 
   /// Returns the lines that it has reported.
-  std::vector<std::string> pass(pass_kind kind) {
+  std::vector<std::string> pass(pass_kind kind, bool with_details = false) {
     std::vector<std::string> lines;
     importing::report said([&](const std::string& line) { lines.push_back(line); });
     importing::source_bucket from(store, "old");
-    run_pass(from, destination, bucket, {kind, {.small_bytes = 500}}, said);
+    importing::pass_options options{kind, {.small_bytes = 500}};
+    options.carries_details = with_details;
+    run_pass(from, destination, bucket, options, said);
     return lines;
   }
 
@@ -181,7 +183,8 @@ TEST_P(ImportAmongFaults, AFaultySourceDamagesAndDeletesNothing) {
               testing::Contains(testing::HasSubstr("its listing leaves out")));
   source.lists_nothing = false;
   source.serves_nothing = true;
-  EXPECT_THAT(pass(pass_kind::last), testing::Contains(testing::HasSubstr("does not have it")));
+  EXPECT_THAT(pass(pass_kind::last, true),
+              testing::Contains(testing::HasSubstr("does not have it")));
   source.serves_nothing = false;
   expect_the_source_in_the_cluster();
   source.damages_bytes = true;

@@ -68,21 +68,23 @@ TEST(ImportOfAKey, AClientsNullVersionIsNotReplaced) {
 
 TEST(ImportListing, KeepsVersionsAndMarkersInTheOrderOfTheDocument) {
   const std::string time = "<LastModified>2030-01-01T00:00:00.123Z</LastModified>";
-  const auto page = parse_version_page(
-      "<ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>a%5Bb</NextKeyMarker>"
+  const auto page = parse_page(
+      listing_kind::versions,
+      "<ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>a+b%5Bc</NextKeyMarker>"
       "<Version><Key>a+b</Key><VersionId>3</VersionId><Size>1</Size>" +
-      time + "</Version><DeleteMarker><Key>a+b</Key><VersionId>2</VersionId>" + time +
-      "</DeleteMarker><Version><Key>a+b</Key><Size>1</Size>" + time +
-      "</Version><EncodingType>url</EncodingType></ListVersionsResult>");
+          time + "</Version><DeleteMarker><Key>a+b</Key><VersionId>2</VersionId>" + time +
+          "</DeleteMarker><Version><Key>a+b</Key><Size>1</Size>" + time +
+          "</Version><EncodingType>url</EncodingType></ListVersionsResult>");
   ASSERT_EQ(page.keys.size(), 1U);
   EXPECT_EQ(page.keys[0].key, "a b");
   ASSERT_EQ(page.keys[0].all.size(), 3U);
   EXPECT_TRUE(page.keys[0].all[1].is_marker);
   EXPECT_TRUE(page.keys[0].all[2].is_null());
-  EXPECT_EQ(page.next_query, "encoding-type=url&key-marker=a%5Bb&versions=");
+  EXPECT_EQ(page.next_query, "encoding-type=url&key-marker=a%20b%5Bc&versions=");
   // An empty bucket in its place would make a last pass look for deletions.
-  EXPECT_THROW(parse_version_page("<ListBucketResult/>"), obstacle);
-  EXPECT_THROW(parse_version_page("<ListVersionsResult><IsTruncated>false"), obstacle);
+  EXPECT_THROW(parse_page(listing_kind::versions, "<ListBucketResult/>"), obstacle);
+  EXPECT_THROW(parse_page(listing_kind::versions, "<ListVersionsResult><IsTruncated>false"),
+               obstacle);
 }
 
 TEST(ImportLimit, SpreadsReadsAndSavesNoCredit) {
@@ -99,7 +101,7 @@ std::string with_statements(const std::string& all) {
 
 policy::verdict verdict_on(const std::string& statements, std::string_view action,
                            const std::string& resource) {
-  const auto made = translate_policy(with_statements(statements), {});
+  const auto made = policy::translate_policy(with_statements(statements), {});
   EXPECT_EQ(made.refusal, "");
   if (made.document.empty()) return policy::verdict::silent;
   return judge(policy::read_user_document(made.document).read.value(), {"bob", action, resource});
@@ -127,7 +129,7 @@ TEST(ImportOfPolicies, TheOrderOfAListDoesNotChangeTheResult) {
   const auto translated = [](const std::string& actions, const std::string& agents) {
     const auto statement = R"({"Effect": "Allow", "Resource": "*", "Action": )" + actions +
                            R"(, "Condition": {"StringEquals": {"aws:UserAgent": )" + agents + "}}}";
-    return translate_policy(with_statements(statement), {}).document;
+    return policy::translate_policy(with_statements(statement), {}).document;
   };
   const auto first = translated(R"(["s3:GetObject", "s3:PutObject"])", R"(["a", "b"])");
   EXPECT_THAT(first, HasSubstr("s3:PutObject"));
@@ -150,17 +152,17 @@ TEST(ImportOfPolicies, WhatCannotBeTranslatedIsLostFromAnAllowAndStopsADeny) {
         R"("Action": "s3:*", "Resource": "*", "Condition": {"StringEquals": {"aws:groups": "a"}})",
         R"("Action": "s3:*", "Resource": "arn:aws:s3:::team-*/")",
         R"("Action": 5, "Resource": "*")"}) {
-    const auto allow =
-        translate_policy(with_statements(std::string(R"({"Effect": "Allow", )") + rest + "}"), {});
+    const auto allow = policy::translate_policy(
+        with_statements(std::string(R"({"Effect": "Allow", )") + rest + "}"), {});
     EXPECT_EQ(allow.document + allow.refusal, "") << rest;
     EXPECT_EQ(allow.losses.size(), 1U) << rest;
-    EXPECT_THAT(
-        translate_policy(with_statements(std::string(R"({"Effect": "Deny", )") + rest + "}"), {})
-            .refusal,
-        HasSubstr("the Deny in statement 1"));
+    EXPECT_THAT(policy::translate_policy(
+                    with_statements(std::string(R"({"Effect": "Deny", )") + rest + "}"), {})
+                    .refusal,
+                HasSubstr("the Deny in statement 1"));
   }
   EXPECT_NE(
-      translate_policy(
+      policy::translate_policy(
           with_statements(R"({"Effect": "Deny", "Action": "s3:HeadBucket", "Resource": "*"})"), {})
           .refusal,
       "");
@@ -169,7 +171,7 @@ TEST(ImportOfPolicies, WhatCannotBeTranslatedIsLostFromAnAllowAndStopsADeny) {
 TEST(ImportOfUsers, AUserIsLeftOutWithAGroupThatCouldDenyItSomething) {
   minio_identities given;
   given.users = {{"ann", {"ann-secret", true}}, {"bob", {"bob-secret", false}}};
-  given.groups["no room"] = {{"ann"}, true};
+  given.groups[std::string(200, 'g')] = {{"ann"}, true};
   given.service_accounts = {{"of-ann", {"ann", "a-secret", true}},
                             {"of-bob", {"bob", "a-secret", true, with_statements(""), 77}},
                             {"of-ldap", {"uid=eve", "a-secret", true}}};
@@ -179,9 +181,22 @@ TEST(ImportOfUsers, AUserIsLeftOutWithAGroupThatCouldDenyItSomething) {
   EXPECT_EQ(said.left_out(), 4U);
   ASSERT_EQ(plan.users.size(), 1U);
   const auto& key = plan.users.at("bob").keys.at("of-bob");
-  EXPECT_FALSE(key.is_active);
+  EXPECT_TRUE(plan.users.at("bob").is_disabled);
   EXPECT_EQ(key.expires_ms, 77);
   EXPECT_THAT(key.policy, HasSubstr("Deny"));
+}
+
+TEST(ImportOfUsers, NamesAreFittedUnlessTwoWouldBecomeOne) {
+  minio_identities given;
+  given.users = {
+      {"ann", {"secret-1", true}}, {"bob", {"secret-2", true}}, {"Bob", {"secret-3", true}}};
+  given.groups["night shift"] = {{"ann"}, true};
+  report lines([](const std::string&) {});
+  policy_review review(lines, false, {});
+  const auto plan = plan_identities(given, "admin", review, lines);
+  EXPECT_EQ(lines.left_out(), 2U);
+  ASSERT_EQ(plan.users.size(), 1U);
+  EXPECT_THAT(plan.users.at("ann").groups, testing::ElementsAre("night_shift"));
 }
 
 TEST(ImportOfUsers, ADisabledGroupTakesAllRightsFromItsMembers) {
@@ -192,9 +207,9 @@ TEST(ImportOfUsers, ADisabledGroupTakesAllRightsFromItsMembers) {
   report said([](const std::string&) {});
   policy_review review(said, false, {});
   const auto plan = plan_identities(given, "admin", review, said);
-  EXPECT_FALSE(plan.users.at("ann").keys.at("ann").is_active);
-  EXPECT_FALSE(plan.users.at("ann").keys.at("of-ann").is_active);
-  EXPECT_TRUE(plan.users.at("bob").keys.at("bob").is_active);
+  EXPECT_TRUE(plan.groups.at("former").is_disabled);
+  EXPECT_THAT(plan.users.at("ann").groups, testing::ElementsAre("former"));
+  EXPECT_THAT(plan.users.at("bob").groups, testing::IsEmpty());
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ from tests.support.served import KEYS, ServedNode  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 STEPS = re.findall(r"```sh\n(.*?)```", (HERE.parents[1] / "docs/moving-in.md").read_text(), re.S)
-_, EXPORT, PLAN, COPY, LAST, COMPARE, CLEAN_UP = STEPS
+_, EXPORT, PLAN, COPY, DETAILS, LAST, CLEAN_UP, COMPARE = STEPS
 IDENTITIES = json.loads((HERE / "minio_export.json").read_text())
 SECRETS = {name: one["secretKey"] for name, one in {**IDENTITIES["users"], **IDENTITIES["svcaccts"]}.items()}
 ROOT = tuple(KEYS.values())
@@ -88,8 +88,10 @@ def details_of(s3, bucket, version):
 class Move(unittest.TestCase):
     """Has a cluster, and the means to run commands against it."""
 
+    variables = ()
+
     def setUp(self):
-        self.node = ServedNode(self).start(**KEYS)
+        self.node = ServedNode(self).start(**KEYS, **dict(self.variables))
         self.home = self.node.home
         self.source_url = self.start_source()
         self.url = f"http://127.0.0.1:{self.node.await_ready().port}"
@@ -223,9 +225,10 @@ class Trial:
         differences = self.shell(COMPARE, code=1)
         for expected in ('"deleted", version null: the source no longer has it', "other tags", "other retention", "setting lifecycle"):
             self.assertIn(expected, differences)
+        self.shell(DETAILS)
         self.assertIn("nothing differs", self.shell(LAST))
         self.assertIn("nothing differs", self.shell(COMPARE))
-        self.shell(CLEAN_UP)
+        self.assertEqual(self.shell(CLEAN_UP).count("of its imported versions are equal"), len(BUCKETS))
 
         for bucket in BUCKETS:
             theirs, ours = versions_in(self.old, bucket), versions_in(self.new, bucket)
@@ -249,6 +252,7 @@ class Trial:
         self.assertEqual(copied["CopySourceVersionId"], first["VersionId"])
         self.assertEqual(self.new.put_object_tagging(Bucket="docs", Key="secret", Tagging={"TagSet": []})["VersionId"], self.ids["secret"][2])
         self.assertEqual(self.new.delete_objects(Bucket="docs", Delete={"Objects": [first]})["Deleted"], [first])
+        self.assertRegex(self.shell('dunlin import "$SOURCE" --details', code=1), 'differs: docs "secret".*other tags')
         self.assertIn("its import has ended", self.shell('dunlin import "$SOURCE"', code=1))
         self.assertEqual(status_of(self.new.get_object, Bucket="docs", **first), 404)
 
@@ -264,7 +268,8 @@ class FromDunlin(Trial, Move):
 
 @unittest.skipUnless(PEERS, "DUNLIN_PEERS names no folder with minio and mc")
 class FromMinio(Trial, Move):
-    public_statement = {"Effect": "Allow", "Principal": {"AWS": ["*"]}, "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::docs/public"]}
+    public_statement = {"Effect": "Allow", "Principal": {"AWS": ["*"]}, "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::docs/public"],
+                        "Condition": {"IpAddress": {"aws:SourceIp": ["127.0.0.0/8"]}}}
 
     def judges(self):
         return [self.source_url, self.url]
@@ -314,7 +319,7 @@ class Refusals(Move):
         self.old.put_object(Bucket="flat", Key="theirs", Body=b"unreadable", SSECustomerAlgorithm="AES256", SSECustomerKey=b"k" * 32)
         self.old.put_bucket_lifecycle_configuration(Bucket="flat", LifecycleConfiguration={"Rules": [
             {"ID": "all", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}]})
-        said = self.shell('dunlin import "$SOURCE" --last', code=1)
+        said = self.shell('dunlin import "$SOURCE" --into flat --into versions --last', code=1)
         self.assertIn("left out: bucket flat: its lifecycle rules", said)
         self.assertEqual(status_of(self.new.get_bucket_lifecycle_configuration, Bucket="flat"), 404)
         self.assertRegex(said, 'left out: flat "theirs", .*SSE-C')

@@ -124,7 +124,7 @@ class OneNode(unittest.TestCase):
                                  ({"DUNLIN_NODE__WEIGHT": "heavy"}, "DUNLIN_NODE__WEIGHT: node.weight is text"),
                                  ({"DUNLIN_S3_DOMAIN": "x.test"}, "did you mean DUNLIN_S3__DOMAIN"),
                                  ({"DUNLIN_BUCKETS": "Upper"}, "not a valid bucket name"),
-                                 ({"MINIO_ROOT_USER": "alone"}, "set DUNLIN_ROOT_SECRET_KEY too"),
+                                 ({"MINIO_ROOT_USER": "alone"}, "set MINIO_ROOT_PASSWORD too"),
                                  ({**KEYS, "DUNLIN_ROOT_SECRET_KEY": "short"}, "needs 8 to 128"),
                                  ({"DUNLIN_SETTINGS": "/nowhere.toml"}, "cannot read the file /nowhere.toml")]:
             code, said = node.refusal(**variables)

@@ -66,10 +66,15 @@ TEST_F(LimitedKeys, ItGetsNoOtherKeyAndNoRole) {
     EXPECT_EQ(call(who, "iam", "CreateLimitedAccessKey").status, 403);
     EXPECT_EQ(call(who, "sts", "GetCallerIdentity").status, 200);
   }
-  EXPECT_EQ(call(world.alice, "iam",
-                 "ImportAccessKey&UserName=alice&AccessKeyId=mine&SecretAccessKey=my-secret")
-                .status,
-            403);
+  const std::string chosen =
+      "ImportAccessKey&UserName=alice&AccessKeyId=mine&SecretAccessKey=my-secret";
+  EXPECT_EQ(call(key, "iam", chosen).status, 403);
+  for (const auto* denied : {"iam:ImportAccessKey", "iam:CreateAccessKey", "iam:DeleteAccessKey"}) {
+    world.give_policy(world.plain, "User", "alice",
+                      statement_of("Allow", "*") + "," + statement_of("Deny", denied));
+    EXPECT_EQ(call(world.alice, "iam", chosen).status, 403) << denied;
+  }
+  EXPECT_EQ(call(world.alice, "iam", chosen + "&Keep=true").status, 200);
   EXPECT_EQ(call({world.root()}, "iam", "CreateLimitedAccessKey").status, 400);
 }
 

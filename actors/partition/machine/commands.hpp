@@ -188,6 +188,9 @@ bool change_settings(v1::BucketRecord& bucket, const v1::ChangeBucket& by);
 v1::CommandReply apply(context& at, const v1::ChangeUser& command);
 v1::CommandReply apply(context& at, const v1::JoinGroup& command);
 v1::CommandReply apply(context& at, const v1::ChangePolicy& command);
+/// Returns the key that is `begin` and some spelling of `rest`. The given spelling comes first.
+std::optional<std::string> row_in_any_case(const context& at, table in, const std::string& begin,
+                                           std::string_view rest);
 bool has_user_in_any_case(const context& at, std::string_view name);
 
 // users.cpp

@@ -9,21 +9,24 @@ namespace dunlin::machine {
 static constexpr std::size_t groups_of_user_max = 10;
 static constexpr int policy_versions_max = 5;
 
-/// Follows only the spellings with which some name begins.
-static bool is_spelt(const context& at, std::string_view rest, const std::string& begin) {
-  if (rest.empty()) return at.store.get(table::users, begin).has_value();
-  std::set<char> spellings{rest.front()};
-  const auto small = static_cast<char>(rest.front() | 0x20);
-  if (small >= 'a' && small <= 'z') spellings.insert(static_cast<char>(rest.front() ^ 0x20));
-  return std::any_of(spellings.begin(), spellings.end(), [&](char letter) {
+/// Follows only the spellings with which some row begins.
+std::optional<std::string> row_in_any_case(const context& at, table in, const std::string& begin,
+                                           std::string_view rest) {
+  if (rest.empty()) return at.store.get(in, begin) ? std::optional(begin) : std::nullopt;
+  std::string spellings(1, rest.front());
+  if (const auto small = rest.front() | 0x20; small >= 'a' && small <= 'z')
+    spellings += static_cast<char>(rest.front() ^ 0x20);
+  for (const auto letter : spellings) {
     bool begins = false;
-    each(at.store, table::users, begin + letter, [&](auto, auto) { return !(begins = true); });
-    return begins && is_spelt(at, rest.substr(1), begin + letter);
-  });
+    each(at.store, in, begin + letter, [&](auto, auto) { return !(begins = true); });
+    if (!begins) continue;
+    if (auto found = row_in_any_case(at, in, begin + letter, rest.substr(1))) return found;
+  }
+  return {};
 }
 
 bool has_user_in_any_case(const context& at, std::string_view name) {
-  return is_spelt(at, name, {});
+  return row_in_any_case(at, table::users, {}, name).has_value();
 }
 
 v1::CommandReply apply(context& at, const v1::ChangeUser& command) {

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/notifier.hpp"
 
 #include "runtime/observe/reached.hpp"
+#include "runtime/text.hpp"
 
 namespace dunlin::machine {
 
@@ -51,6 +52,12 @@ events::Event notifier::describe(const events::Rule& rule, events::Kind kind, st
   event.set_etag(version.etag());
   if (is_versioned_) event.set_version(version.version());
   if (is_versioned_) event.set_foreign_version(version.foreign_version());
+  if (has_rules_of_23(at_.state) && kind <= events::COMPLETION) {
+    for (const auto& header : version.content_headers())
+      if (plain_text::lower(header.name()) == "content-type")
+        event.set_content_type(header.value());
+    *event.mutable_user_metadata() = version.user_metadata();
+  }
   *event.mutable_cause() = at_.running->cause();
   event.set_request(at_.running->trace_id());
   return event;

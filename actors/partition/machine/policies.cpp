@@ -152,6 +152,10 @@ status::Status answer(const context& at, const v1::GetPolicy& query, v1::QueryRe
   if (!at.root()) return status::WRONG_PARTITION;
   if (!is_short_name(query.name())) return status::NO_SUCH_KEY;
   auto policy = find_policy(at, keys::policy(query.user(), query.name()));
+  if (!policy && query.any_case())
+    if (const auto key =
+            row_in_any_case(at, table::policies, keys::policy(query.user(), ""), query.name()))
+      policy = find_policy(at, *key);
   if (!policy) return status::NO_SUCH_KEY;
   *reply.add_policies() = std::move(*policy);
   return status::OK;

@@ -349,6 +349,9 @@ v1::CommandReply apply(context& at, const v1::DeleteAccessKey& command) {
 status::Status answer(const context& at, const v1::GetUser& query, v1::QueryReply& reply) {
   if (!at.root()) return status::WRONG_PARTITION;
   auto user = find_user_named(at, query.name());
+  if (!user && query.any_case() && is_short_name(query.name()))
+    if (const auto name = row_in_any_case(at, table::users, {}, query.name()))
+      user = find_user_named(at, *name);
   if (!user) return status::NO_SUCH_KEY;
   for (auto& key : keys_of(at, user->name()))
     *reply.add_access_keys() = std::move(key);

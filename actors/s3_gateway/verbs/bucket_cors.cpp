@@ -17,9 +17,10 @@ const operation preflight_operation{.name = "Preflight", .method = "OPTIONS"};
 
 /// False: no rule allows it.
 bool allow_origin(context& c, const v1::BucketRecord& bucket) {
-  const auto rules = setting_of<v1::CorsRules>(bucket, v1::BucketSetting::CORS);
-  if (!rules) return false;
-  c.cors = cors_headers(*rules, c.request());
+  const auto own = setting_of<v1::CorsRules>(bucket, v1::BucketSetting::CORS);
+  const auto& rules = own ? *own : c.world.options().cors;
+  if (rules.rules().empty()) return false;
+  c.cors = cors_headers(rules, c.request());
   c.cors.push_back(cors_vary());
   return c.cors.size() > 1;
 }

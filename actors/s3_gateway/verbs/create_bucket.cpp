@@ -34,6 +34,8 @@ v1::TagSet read_configuration(const context& c, const std::string& body) {
                   "CreateBucketConfiguration with " + child.name + " is not implemented");
     const auto wanted = trimmed(child.text);
     if (wanted.empty() || wanted == c.world.options().region) continue;
+    // Clients name the region for which they sign.
+    if (wanted == c.proof.region && regions_taken(c).is_alone()) continue;
     if (regions_taken(c).has(wanted)) throw elsewhere(std::string(wanted));
     throw error("IllegalLocationConstraintException",
                 "The " + std::string(wanted) +

@@ -63,7 +63,7 @@ TEST_F(Management, ARequestIsSignedForIamAndItsBody) {
   EXPECT_EQ(root.send_raw(request, what.body).code(), "AccessDenied");
 }
 
-TEST_F(Management, TheRegionIsTheClustersOrUsEast1) {
+TEST_F(Management, AClusterWithOneRegionTakesAnyRegion) {
   EXPECT_EQ(ask("GetUser").status, 200);
   const auto of_us_east_1 = [&] {
     world.options.region = "us-east-1";
@@ -77,7 +77,7 @@ TEST_F(Management, TheRegionIsTheClustersOrUsEast1) {
   world.options.region = "venus";
   auto request = root.sign(form("GetUser", {}));
   world.options.region = "mars";
-  EXPECT_EQ(root.send_raw(request, form("GetUser", {}).body).code(), "IncompleteSignature");
+  EXPECT_EQ(root.send_raw(request, form("GetUser", {}).body).status, 200);
 }
 
 TEST_F(Management, ABusyOrLeaderlessClusterIsNoRefusal) {

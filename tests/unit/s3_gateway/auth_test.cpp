@@ -100,7 +100,6 @@ TEST_F(Auth, Row4AMalformedCredential) {
     return got.code();
   };
   constexpr auto code = "AuthorizationHeaderMalformed";
-  EXPECT_EQ(malformed("/us-east-1/", "/mars/"), code);
   EXPECT_EQ(malformed("/s3/", "/ec2/"), code);
   EXPECT_EQ(malformed("/20150830/", "/20150831/"), code);
   EXPECT_EQ(malformed("/20150830/", "/2015/"), code);
@@ -112,7 +111,7 @@ TEST_F(Auth, Row4AMalformedCredential) {
   EXPECT_EQ(malformed("host;", "Host;"), code);
   EXPECT_EQ(malformed("host;x-amz-content-sha256", "x-amz-content-sha256;host"), code);
   EXPECT_EQ(malformed(", Signature=", ", Signature=0, Signature="), code);
-  EXPECT_EQ(element(authorization_changed("/us-east-1/", "/mars/").body, "Region"), "us-east-1");
+  EXPECT_EQ(authorization_changed("/us-east-1/", "/mars/").code(), "SignatureDoesNotMatch");
 }
 
 TEST_F(Auth, OtherMechanismsAreNamedAsSuch) {

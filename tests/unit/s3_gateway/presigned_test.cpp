@@ -139,7 +139,6 @@ TEST_F(Presigned, ThatIsMalformedSaysSo) {
   for (const auto& [from, to] :
        std::multimap<std::string, std::string>{{"Expires=60", "Expires=604801"},
                                                {"Expires=60", "Expires=-1"},
-                                               {"us-east-1", "mars"},
                                                {"Date=2015", "Date=2016"},
                                                {"SHA256", "SHA512"},
                                                {"X-Amz-Signature", "Other"}})

@@ -1,23 +1,28 @@
-#include "apps/importing/policy_translation.hpp"
+#include "runtime/policy/translation.hpp"
 
-#include "apps/importing/report.hpp"
+#include "runtime/policy/condition_keys.hpp"
 #include "runtime/policy/read_document.hpp"
 #include "runtime/policy/vocabulary.hpp"
 #include "runtime/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <array>
 
-namespace dunlin::importing {
+namespace dunlin::policy {
 
 namespace {
 
 namespace json = boost::json;
 using texts = std::vector<std::string>;
+
+struct obstacle : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
 
 constexpr std::string_view policy_version = "2012-10-17";
 
@@ -37,7 +42,7 @@ constexpr auto actions_of_minio = std::to_array<std::string_view>(
      "s3:ListenBucketNotification", "s3:ResetBucketReplicationState"});
 
 bool covers(std::string_view pattern, std::string_view action) {
-  return policy::wildcard(plain_text::lower(pattern)).matches(plain_text::lower(action));
+  return wildcard(plain_text::lower(pattern)).matches(plain_text::lower(action));
 }
 
 texts texts_in(const json::value& in) {
@@ -70,18 +75,38 @@ bool applies(const std::string& action, const texts& resources) {
   json::array one;
   one.emplace_back(json::object{
       {"Effect", "Allow"}, {"Action", action}, {"Resource", json::value_from(resources)}});
-  const auto got = policy::read_user_document(document_of(std::move(one)));
+  const auto got = read_user_document(document_of(std::move(one)));
   // A malformed resource is reported when the whole statement is read.
-  return !got.read || policy::never_matches(*got.read).empty();
+  return !got.read || never_matches(*got.read).empty();
+}
+
+/// Networks, accounts and second factors stay behind, so a condition on them changes its meaning.
+bool describes_the_source(const std::string& key) {
+  using enum key_source;
+  const auto* known = find_condition_key(key);
+  return known && std::ranges::contains(std::array{endpoint, principal_account, principal_arn,
+                                                   resource_account, second_factor, user_id},
+                                        known->source);
+}
+
+/// Such a bucket policy gives a user only what it could do without a signature. It must get no
+/// further condition or action, because `mc anonymous set none` would leave those in force.
+bool is_plainly_public(const json::array& statements) {
+  return std::ranges::all_of(statements, [](const json::value& one) {
+    const auto* effect = one.is_object() ? one.get_object().if_contains("Effect") : nullptr;
+    const auto text = plain_text::lower(json::serialize(one));
+    return effect && *effect == "Allow" && !text.contains("\"aws:") && !text.contains("${") &&
+           !text.contains("\"notaction\"");
+  });
 }
 
 /// Throws `obstacle` if the statement cannot be translated.
 class statement_translator {
 public:
-  statement_translator(json::object statement, const policy_origin& from)
-      : it_{std::move(statement)}, from_{from} {}
+  statement_translator(json::object statement, const policy_origin& from, bool is_plainly_public)
+      : it_{std::move(statement)}, from_{from}, is_plainly_public_{is_plainly_public} {}
 
-  texts changes;
+  texts changes, dropped_rights;
 
   bool allows() const {
     const auto* effect = it_.if_contains("Effect");
@@ -116,6 +141,10 @@ private:
     texts dropped;
     std::ranges::copy_if(actions_, std::back_inserter(dropped), drops);
     std::erase_if(actions_, drops);
+    if (allows() && lists_actions())
+      std::ranges::copy_if(dropped, std::back_inserter(dropped_rights), [](const auto& one) {
+        return !covers("s3:*", one) && !covers("sts:*", one) && !covers("kms:*", one);
+      });
     if (!dropped.empty())
       changes.push_back(fmt::format("drops {}, {}", fmt::join(dropped, ", "), why));
   }
@@ -153,6 +182,7 @@ private:
       return false;
     }
     it_["Principal"] = "*";
+    if (is_plainly_public_) return true;
     const auto object_in = [](json::value& in) -> json::object& {
       if (in.is_null()) in.emplace_object();
       if (!in.is_object()) throw obstacle{"its Condition is malformed"};
@@ -169,6 +199,7 @@ private:
     if (allows() && lists_actions() && !names("s3:DeleteObject"))
       drop_actions("which allows nothing in MinIO",
                    [](const std::string& one) { return one == "s3:DeleteObjectVersion"; });
+    if (is_plainly_public_) return;
     for (const auto& [given, implied] : implied_actions) {
       if (!names(given) || names(implied)) continue;
       // MinIO looks for a Deny of this action by itself, so a NotAction does not spare it.
@@ -221,16 +252,18 @@ private:
     if (from_.is_minio && (text.find("\"jwt:") != text.npos || text.find("${jwt:") != text.npos))
       throw obstacle{"the jwt: variables have no value here"};
     const auto whole = document_of(json::array(1, it_));
-    auto got = from_.bucket.empty()
-                   ? policy::read_user_document(whole)
-                   : policy::read_bucket_document(whole, from_.bucket, from_.account);
-    if (got.read) got.mistake = policy::never_matches(*got.read);
+    auto got = from_.bucket.empty() ? read_user_document(whole)
+                                    : read_bucket_document(whole, from_.bucket, from_.account);
+    if (got.read) got.mistake = never_matches(*got.read);
     if (!got.mistake.empty()) {
       boost::replace_first(got.mistake, "Statement 1: ", "");
       boost::replace_first(got.mistake, "Statement 1", "It");
       throw obstacle{got.mistake};
     }
-    for (const auto& name : policy::users_named(*got.read))
+    for (const auto& one : got.read->statements.front().conditions)
+      if (!from_.is_for_dunlin && describes_the_source(one.key()))
+        throw obstacle{fmt::format("its condition on {} has other values here", one.key())};
+    for (const auto& name : users_named(*got.read))
       if (!from_.has_user(name)) throw obstacle{fmt::format("there is no user {:?} here", name)};
     for (const auto& account : got.read->statements.front().accounts)
       if (account != from_.account) throw obstacle{"it names the account " + account};
@@ -238,6 +271,7 @@ private:
 
   json::object it_;
   const policy_origin& from_;
+  bool is_plainly_public_;
   std::string action_field_, resource_field_;
   texts actions_, resources_;
 };
@@ -253,13 +287,17 @@ translated_policy translate_policy(const std::string& text, const policy_origin&
   if (given->is_null()) return made;
   json::array kept;
   std::size_t number = 0;
-  for (const auto& one : given->is_array() ? given->get_array() : json::array(1, *given)) {
-    statement_translator translator(one.is_object() ? one.get_object() : json::object(), from);
+  const auto all = given->is_array() ? given->get_array() : json::array(1, *given);
+  const auto is_plain = !from.bucket.empty() && is_plainly_public(all);
+  for (const auto& one : all) {
+    statement_translator translator(one.is_object() ? one.get_object() : json::object(), from,
+                                    is_plain);
     ++number;
     try {
       if (auto statement = translator.run()) kept.emplace_back(std::move(*statement));
       for (const auto& change : translator.changes)
         made.changes.push_back(fmt::format("statement {} {}", number, change));
+      made.dropped_rights.append_range(translator.dropped_rights);
     } catch (const obstacle& met) {
       const auto why = fmt::format("statement {} cannot be translated: {}", number, met.what());
       if (!translator.allows()) return {.document = {}, .refusal = "the Deny in " + why};
@@ -268,11 +306,10 @@ translated_policy translate_policy(const std::string& text, const policy_origin&
   }
   if (kept.empty()) return made;
   made.document = document_of(std::move(kept));
-  if (const auto most =
-          from.bucket.empty() ? policy::user_document_bytes_max : policy::bucket_document_bytes_max;
+  if (const auto most = from.bucket.empty() ? user_document_bytes_max : bucket_document_bytes_max;
       made.document.size() > most)
     return {.document = {}, .refusal = fmt::format("it has more than {} bytes", most)};
   return made;
 }
 
-}  // namespace dunlin::importing
+}  // namespace dunlin::policy
