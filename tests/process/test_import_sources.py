@@ -7,9 +7,9 @@ import unittest
 import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.process.test_import import IDENTITIES, SECRETS, Move, client, status_of
-from tests.support.cluster import free_ports
-from tests.support.other_store import OtherStore
+from tests.process.test_import import IDENTITIES, SECRETS, Move, client, status_of  # noqa: E402
+from tests.support.cluster import free_ports  # noqa: E402
+from tests.support.other_store import OtherStore  # noqa: E402
 
 IMPORT = 'dunlin import "$SOURCE" '
 MINIO_ACL = ("<AccessControlPolicy><AccessControlList><Grant><Grantee><Type>CanonicalUser</Type></Grantee>"
@@ -45,7 +45,8 @@ class Sources(Move):
 
     def test_an_old_ceph_is_listed_whole_and_the_last_pass_only_lists(self):
         self.store.encodes_marker = False
-        self.store.settings["publicAccessBlock"] = "<BlockPublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy></BlockPublicAccessBlockConfiguration>"
+        self.store.settings["publicAccessBlock"] = ("<BlockPublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy>"
+                                                    "</BlockPublicAccessBlockConfiguration>")
         self.store.objects = {f"10%3A00/part-{number:04}": b"x" for number in range(1100)}
         self.shell(IMPORT)
         self.assertEqual(self.keys(), sorted(self.store.objects))
@@ -69,10 +70,11 @@ class Sources(Move):
         self.assertIn("CORS rule for all origins", self.shell(IMPORT + "--plan"))
         self.shell(IMPORT + "--last")
         self.assertEqual(status_of(self.new.get_object, Bucket="old", Key="a"), 200)
-        self.assertEqual(self.node.anonymous("/old/c", "OPTIONS", **{"Origin": "https://app.example.org", "Access-Control-Request-Method": "PUT"}), 200)
+        preflight = {"Origin": "https://app.example.org", "Access-Control-Request-Method": "PUT"}
+        self.assertEqual(self.node.anonymous("/old/c", "OPTIONS", **preflight), 200)
 
     def test_a_public_bucket_stays_as_mc_can_close_it(self):
-        self.store.settings = {"acl": MINIO_ACL, "policy": policy("Allow")}
+        self.store.headers, self.store.settings = {"Server": "MinIO"}, {"policy": policy("Allow")}
         self.shell(IMPORT)
         self.assertEqual(json.loads(self.new.get_bucket_policy(Bucket="old")["Policy"])["Statement"],
                          [{"Effect": "Allow", "Principal": "*", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::old/*"]}])
@@ -84,7 +86,9 @@ class Sources(Move):
             return status_of(client(self.url, ("bob", SECRETS["bob"])).get_object, Bucket="docs", Key="a")
         self.new.create_bucket(Bucket="docs")
         self.new.put_object(Bucket="docs", Key="a")
-        self.assertEqual([with_bob("disabled"), with_bob("enabled", "--compare", 1), with_bob("enabled")], [403, 403, 200])
+        self.assertEqual(with_bob("disabled"), 403)
+        self.assertNotRegex(self.shell("dunlin key list bob"), "(?i)inactive")
+        self.assertEqual([with_bob("enabled", "--compare", 1), with_bob("enabled")], [403, 200])
 
     def test_a_deny_that_describes_the_source_stops_the_plan(self):
         self.store.settings["policy"] = policy("Deny", Condition={"StringNotEquals": {"aws:SourceVpce": "vpce-1"}})
@@ -110,7 +114,8 @@ class Sources(Move):
         self.assertEqual(self.keys(), ["b"])
 
     def test_an_unknown_expiry_is_asked_for(self):
-        self.export({**IDENTITIES, "svcaccts": {"nightly": {name: value for name, value in IDENTITIES["svcaccts"]["nightly"].items() if name != "expiration"}}})
+        without = {name: value for name, value in IDENTITIES["svcaccts"]["nightly"].items() if name != "expiration"}
+        self.export({**IDENTITIES, "svcaccts": {"nightly": without}})
         command = IMPORT + "--iam-export old-iam-info.zip --root-user " + IDENTITIES["svcaccts"]["nightly"]["parent"]
         self.assertIn('service account "nightly": its expiry is unknown', self.shell(command + " --plan", code=1))
         self.shell(command + " --key-expiry nightly=2020-01-01")
@@ -120,7 +125,8 @@ class Sources(Move):
     def test_settings_in_the_words_of_other_stores_are_carried_over(self):
         def notification(target):
             events = "".join(f"<Event>s3:{one}:*</Event>" for one in ("ObjectCreated", "ObjectRemoved", "ObjectAccessed"))
-            return f"<NotificationConfiguration><QueueConfiguration>{events}<Queue>arn:minio:sqs::{target}:webhook</Queue></QueueConfiguration></NotificationConfiguration>"
+            return (f"<NotificationConfiguration><QueueConfiguration>{events}<Queue>arn:minio:sqs::{target}:webhook</Queue>"
+                    "</QueueConfiguration></NotificationConfiguration>")
         self.store.settings = {
             "notification": notification("_"),
             "tagging": "<Tagging><TagSet><Tag><Key>aws:cloudformation:stack-name</Key><Value>web</Value></Tag></TagSet></Tagging>",

@@ -9,12 +9,13 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-import boto3
-from botocore.config import Config
-from botocore.exceptions import ClientError
+import boto3  # noqa: E402
+from botocore.config import Config  # noqa: E402
+from botocore.exceptions import ClientError  # noqa: E402
 
-from tests.support.cluster import BINARY, wait_for
-from tests.support.served import ServedNode
+from tests.support.cluster import BINARY, wait_for  # noqa: E402
+from tests.support.served import ServedNode  # noqa: E402
+from tests.support.world import World, make_in_west  # noqa: E402
 
 ROOT = ("operator", "choose-a-secret")
 MANUAL = (pathlib.Path(__file__).resolve().parents[2] / "docs/mc-admin.md").read_text()
@@ -93,7 +94,8 @@ class McAdmin(Served):
         self.assertEqual(self.admin("policy entities store --policy readonly")[0]["result"]["policyMappings"][0]["groups"], ["staff"])
         for kind, name in ("user", "ada"), ("group", "staff"):
             self.shell(f"mc admin {kind} disable store {name}")
-            self.assertEqual((self.reads("ada", "ada-secret"), self.admin(f"{kind} info store {name}")[0][kind + "Status"]), ("AccessDenied", "disabled"))
+            self.assertEqual((self.reads("ada", "ada-secret"), self.admin(f"{kind} info store {name}")[0][kind + "Status"]),
+                             ("AccessDenied", "disabled"))
             self.shell(f"mc admin {kind} enable store {name}")
             self.assertEqual(self.reads("ada", "ada-secret"), "ok")
         self.assertIn("Names ignore case", self.shell("mc admin user add store ADA other-secret", code=1))
@@ -155,6 +157,25 @@ class McAdmin(Served):
             self.assertIn("not supported", self.shell("mc admin " + command, code=1))
 
 
+class McAdminInRegions(unittest.TestCase):
+    def test_users_belong_to_the_home_and_a_quota_to_its_bucket(self):
+        program, world = folder_of_mc() / "mc", World()
+        self.addCleanup(world.close)
+        world.up()
+        keys = [world.east.environment()[name] for name in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")]
+
+        def mc(*words):
+            return subprocess.check_output([program, *words], env={"HOME": str(world.folder), "MC_UPDATE": "off"}, text=True, timeout=60)
+        for name, region in ("east", world.east), ("west", world.west):
+            mc("alias", "set", "--api", "s3v4", "--", name, region.url("n1"), *keys)
+        make_in_west(boto3.client("s3", "us-east-1", endpoint_url=world.east.url("n1"), aws_access_key_id=keys[0], aws_secret_access_key=keys[1]),
+                     "far")
+        mc("admin", "user", "add", "west", "ada", "ada-secret")
+        self.assertIn("ada", mc("admin", "user", "ls", "east"))
+        mc("quota", "set", "east/far", "--size", "1KiB")
+        self.assertIn("1.0 KiB", mc("quota", "info", "west/far"))
+
+
 class Variables(Served):
     def test_variables_are_mapped_or_named(self):
         self.start(MINIO_ROOT_USER="", MINIO_ROOT_PASSWORD="", MINIO_ACCESS_KEY=ROOT[0], MINIO_SECRET_KEY=ROOT[1], MINIO_KMS_AUTO_ENCRYPTION="on",
@@ -174,8 +195,8 @@ class Variables(Served):
 
     def test_a_variable_for_protection_stops_the_start(self):
         node = ServedNode(self)
-        for name, value in (("MINIO_KMS_KES_ENDPOINT", "https://127.0.0.1:1"), ("MINIO_AUDIT_WEBHOOK_ENABLE_A", "on"), ("MINIO_API_ROOT_ACCESS", "off"),
-                            ("MINIO_API_ROOT_ACCESS", "of"),
+        for name, value in (("MINIO_KMS_KES_ENDPOINT", "https://127.0.0.1:1"), ("MINIO_AUDIT_WEBHOOK_ENABLE_A", "on"),
+                            ("MINIO_API_ROOT_ACCESS", "off"), ("MINIO_API_ROOT_ACCESS", "of"),
                             ("MINIO_STORAGE_CLASS_STANDARD", "EC:2"), ("MINIO_API_CORS_ALLOW_ORIGIN", "https://app.example.org/")):
             code, log = node.refusal(**{name: value})
             self.assertEqual((code, name in log), (2, True), log)
@@ -257,7 +278,8 @@ class Clients(Served):
         iam.update_group(GroupName="staff", NewGroupName="crew")
         iam.update_group(GroupName="crew", NewPath="/deck/")
         crew = iam.get_group(GroupName="crew")
-        self.assertEqual((crew["Group"]["Path"], len(crew["Users"]), iam.list_group_policies(GroupName="crew")["PolicyNames"]), ("/deck/", 2, ["own"]))
+        self.assertEqual((crew["Group"]["Path"], len(crew["Users"]), iam.list_group_policies(GroupName="crew")["PolicyNames"]),
+                         ("/deck/", 2, ["own"]))
         pages = iam.get_paginator("list_entities_for_policy").paginate(PolicyArn=arn, PaginationConfig={"PageSize": 1})
         self.assertEqual([[one.get("UserName") or one["GroupName"] for one in page["PolicyUsers"] + page["PolicyGroups"]] for page in pages],
                          [["ada"], ["bob"], ["crew"]])
