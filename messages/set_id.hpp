@@ -16,6 +16,9 @@ constexpr std::uint32_t set_id(std::uint32_t class_id, set_kind kind, std::uint3
   return (class_id << 20U) + (static_cast<std::uint32_t>(kind) << 18U) + (index * columns_max);
 }
 
+/// No cluster has this set.
+inline constexpr std::uint32_t no_set = set_id(0, set_kind::copies, sets_max);
+
 constexpr std::uint32_t class_of(std::uint32_t set) { return set >> 20U; }
 constexpr set_kind kind_of(std::uint32_t set) { return static_cast<set_kind>((set >> 18U) & 3U); }
 constexpr bool is_coded(std::uint32_t set) { return kind_of(set) == set_kind::coded; }

@@ -62,10 +62,9 @@ struct collector_options {
 
   std::chrono::milliseconds deletion_age{60'000};  ///< a deletion this old has lost its gateway
 
-  /// A bucket with lifecycle rules is walked once a sweep_interval, and when it has changed. A page
-  /// is one entry of the log, behind which clients wait.
-  std::uint32_t expiry_items = 100;
-  std::chrono::milliseconds expiry_pause{20};
+  /// A bucket with lifecycle rules is walked once a sweep_interval, and when it has changed.
+  std::uint32_t expiry_items = 1000;
+  std::chrono::milliseconds expiry_pause{1};  ///< at least
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 };
 

@@ -104,6 +104,11 @@ garbage_plan plan_garbage(const v1::QueryReply& listed, const v1::ClusterMap& ma
       break;
     }
     plan.last_tick = garbage.tick();
+    if (garbage.has_debt()) {
+      plan.debts.push_back(garbage.debt());
+      plan.rows.emplace_back().tick = garbage.tick();
+      continue;
+    }
     // Only access nodes have the keys of external stores. No row mixes their pages with others.
     if (std::ranges::any_of(garbage.layout().runs(), classes::is_external,
                             &v1::PageRun::replica_set))

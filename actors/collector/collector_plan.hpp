@@ -34,9 +34,10 @@ struct garbage_plan {
   };
   std::vector<row> rows;
   std::map<node_id, v1::FreePages> by_node;
-  std::uint64_t last_tick = 0;  ///< go on after it
-  bool more = false;            ///< due rows may follow last_tick
-  std::size_t unplaced = 0;     ///< rows whose replica set the map does not know: they stay
+  std::vector<v1::Layout> debts;  ///< must go back to their lenders before rows are forgotten
+  std::uint64_t last_tick = 0;    ///< go on after it
+  bool more = false;              ///< due rows may follow last_tick
+  std::size_t unplaced = 0;       ///< rows whose replica set the map does not know: they stay
 
   /// Rows that every replica has freed: only these may be forgotten, or a node that was away would
   /// keep their pages for ever.

@@ -1,7 +1,7 @@
 #include "actors/collector/brake_notice.hpp"
 #include "actors/collector/collector_jobs.hpp"
+#include "actors/collector/expiry_plan.hpp"
 #include "actors/collector/expiry_record.hpp"
-#include "actors/collector/expiry_walk.hpp"
 #include "actors/collector/file_expiry.hpp"
 #include "actors/collector/second_opinion.hpp"
 #include "messages/bucket_settings.hpp"
@@ -9,76 +9,117 @@
 #include "runtime/files/calls.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/walks/bucket_walk.hpp"
 
 namespace dunlin::collector {
 namespace {
 
-/// Applies the lifecycle rules of one bucket once.
+using walks::after_page;
+
+/// Applies the lifecycle rules of one bucket once. `position` says where a failed walk has stopped.
 class bucket_expiry {
 public:
   bucket_expiry(jobs::context& work, const collector_options& options,
-                const v1::BucketRecord& bucket, const jobs::progress& run)
+                const v1::BucketRecord& bucket, const jobs::progress& run,
+                walks::Position& position)
       : work_(work),
         options_(options),
         bucket_(bucket),
         run_(run),
-        walk_(bucket.id(), options.expiry_items, options.lifecycle_day.count()) {}
+        position_(position),
+        files_(work, options, bucket),
+        plans_(static_cast<std::size_t>(position.pieces_size()),
+               expiry_plan(bucket.id(), options.lifecycle_day.count())) {}
 
   task<void> walk() {
-    if (files::is_file_bucket(bucket_)) {
-      const auto is_through = co_await walk_files();
-      if (!is_through) co_return;
-      walk_.skip_versions();
-    }
-    while (auto question = walk_.question()) {
-      auto listing = work_.ask(cluster_io::to_bucket(bucket_.id()), *question);
-      const auto listed = co_await listing;
-      // The rules are read after each page, not before: one that was taken back ends nothing that
-      // was written since, however long this node has stood still.
-      const auto rules = co_await current_rules();
-      if (!rules || listed.has_clock_jump()) co_return;
-      auto commands = walk_.on_answer(*rules, listed, options_.clock->now_ms());
-      co_await drop_unconfirmed(commands, *question, listed);
-      for (const auto& one : commands)
-        co_await execute(one);
-      if (commands.empty() || commands.back().has_change_object())
-        co_await leave_room_for_clients();
-    }
+    if (files::is_file_bucket(bucket_) && position_.pieces(0).stage() == walks::Piece::VERSIONS)
+      if (!co_await walk_files()) co_return;
+    co_await run_walk({}, [this](walks::page& read) { return expire_page(read); });
   }
 
-  bool is_complete() const { return !walk_.question() && !has_doubts_; }
+  bool is_complete() const { return walks::is_done(position_) && !has_doubts_; }
+  bool has_doubts() const { return has_doubts_; }
   std::uint64_t ended() const { return ended_; }
 
 private:
+  task<void> run_walk(walks::walk_options given, walks::bucket_walk::visitor visit) {
+    given.page_items = options_.expiry_items;
+    given.with_tags = true;
+    given.least_pause = options_.expiry_pause;
+    const walks::source from{
+        .ask =
+            [this](v1::PartitionQuery query) {
+              return work_.ask(cluster_io::to_bucket(bucket_.id()), std::move(query));
+            },
+        .file_client =
+            [this] {
+              return std::shared_ptr<cluster_io::actor_client>(new auto(files_.new_client()));
+            },
+        .sleep = [this](std::chrono::milliseconds span) { return work_.sleep(span); },
+        .now = [this] { return work_.now(); }};
+    walks::bucket_walk pages(from, bucket_, std::move(given), position_);
+    co_await pages.run(std::move(visit));
+  }
+
+  task<after_page> expire_page(walks::page& read) {
+    const auto& listed = read.listed;
+    // The rules are read after each page, not before: one that was taken back ends nothing that
+    // was written since, however long this node has stood still.
+    const auto ruling = co_await read_ruling();
+    if (!ruling || listed.has_clock_jump()) co_return after_page::stop;
+    auto& plan = plans_[read.piece];
+    if (listed.status() == v1::CommandReply::OK &&
+        plan.needs_fresh_time(listed, options_.clock->now_ms())) {
+      v1::Command nothing;
+      nothing.mutable_forget_garbage();
+      auto to = cluster_io::to_bucket(bucket_.id());
+      if (listed.partition() != 0) to.set_partition(listed.partition());
+      co_await work_.execute(std::move(to), std::move(nothing));
+      co_return after_page::list_again;
+    }
+    auto commands = plan.on_page(ruling->rules, listed, options_.clock->now_ms());
+    co_await drop_unconfirmed(commands, read, ruling->bucket);
+    for (const auto& one : commands) {
+      co_await execute(one, read.pacing);
+      if (&one != &commands.back()) co_await read.pacing.rest();
+    }
+    co_return after_page::go_on;
+  }
+
+  /// Returns whether only the uploads are left.
   task<bool> walk_files() {
     const auto settings = files::settings_of(bucket_);
     if (!files::is_served(bucket_) || settings.restoring() ||
         settings.conversion() != files::FileSettings::DONE)
       co_return false;
-    file_expiry tree(work_, options_, bucket_);
-    while (tree.has_more()) {
-      auto listed = co_await tree.next_page();
-      const auto rules = co_await current_rules();
-      if (!rules) co_return false;
-      tree.keep_due(listed, *rules);
-      co_await drop_unconfirmed(tree, listed);
-      do {
-        if (!listed.empty()) {
-          const auto removed = co_await tree.remove_some(listed, *rules);
-          count_ended(removed);
-        }
-        co_await leave_room_for_clients();
-      } while (!listed.empty());
+    if (const auto prefix = files_.common_prefix()) {
+      co_await run_walk({.prefix = *prefix, .with_uploads = false},
+                        [this](walks::page& read) { return expire_files(read); });
+      has_doubts_ = has_doubts_ || files_.is_postponed();
+      if (!walks::is_done(position_)) co_return false;
     }
-    has_doubts_ = has_doubts_ || tree.is_postponed();
-    co_return !tree.met_clock_jump();
+    position_.mutable_pieces(0)->set_stage(walks::Piece::UPLOADS);
+    co_return true;
   }
 
-  task<void> drop_unconfirmed(file_expiry& tree, file_expiry::file_list& listed) {
+  task<after_page> expire_files(walks::page& read) {
+    const auto ruling = co_await read_ruling();
+    if (!ruling) co_return after_page::stop;
+    file_expiry::file_list listed(read.listed.objects().begin(), read.listed.objects().end());
+    files_.keep_due(listed, ruling->rules);
+    co_await drop_unconfirmed(listed, ruling->bucket);
+    while (!listed.empty()) {
+      count_ended(co_await files_.remove_some(listed, ruling->rules));
+      if (!listed.empty()) co_await read.pacing.rest();
+    }
+    co_return files_.met_clock_jump() ? after_page::stop : after_page::go_on;
+  }
+
+  task<void> drop_unconfirmed(file_expiry::file_list& listed, const v1::BucketRecord& ruling) {
     if (listed.empty()) co_return;
-    auto is_confirmed = co_await confirm_bucket(work_, ruling_);
+    auto is_confirmed = co_await confirm_bucket(work_, ruling);
     if (is_confirmed)
-      is_confirmed = co_await tree.keep_confirmed(listed);
+      is_confirmed = co_await files_.keep_confirmed(listed);
     else
       listed.clear();
     if (is_confirmed) co_return;
@@ -86,35 +127,38 @@ private:
     count_unconfirmed(options_, "lifecycle");
   }
 
-  task<std::optional<v1::LifecycleRules>> current_rules() {
-    auto finding = jobs::find_bucket(work_, bucket_.name());
-    const auto now = co_await finding;
+  struct bucket_rules {
+    v1::BucketRecord bucket;
+    v1::LifecycleRules rules;
+  };
+
+  task<std::optional<bucket_rules>> read_ruling() {
+    const auto now = co_await jobs::find_bucket(work_, bucket_.name());
     if (!now || now->id() != bucket_.id() || now->state() == v1::BucketRecord::DISPUTED)
       co_return std::nullopt;
-    ruling_ = *now;
-    co_return setting_of<v1::LifecycleRules>(*now, v1::BucketSetting::LIFECYCLE);
+    const auto rules = setting_of<v1::LifecycleRules>(*now, v1::BucketSetting::LIFECYCLE);
+    co_return rules ? std::optional(bucket_rules{*now, *rules}) : std::nullopt;
   }
 
   /// A majority must hold the rules, and the rows that they end.
-  task<void> drop_unconfirmed(std::vector<v1::Command>& commands,
-                              const v1::PartitionQuery& question, const v1::QueryReply& listed) {
+  task<void> drop_unconfirmed(std::vector<v1::Command>& commands, const walks::page& read,
+                              const v1::BucketRecord& ruling) {
     const auto keys = keys_ended_by(commands);
     if (keys.empty()) co_return;
     auto doubted = keys;
-    const auto are_rules_confirmed = co_await confirm_bucket(work_, ruling_);
-    if (are_rules_confirmed) doubted = co_await doubted_keys(work_, question, listed, keys);
+    const auto are_rules_confirmed = co_await confirm_bucket(work_, ruling);
+    if (are_rules_confirmed)
+      doubted = co_await doubted_keys(work_, read.question, read.listed, keys);
     if (doubted.empty()) co_return;
     has_doubts_ = true;
     count_unconfirmed(options_, "lifecycle");
     spare_keys(commands, doubted);
   }
 
-  task<void> execute(const v1::Command& planned) {
+  task<void> execute(const v1::Command& planned, walks::pace& pacing) {
     auto command = planned;
     command.mutable_cause()->set_operation(v1::Cause::LIFECYCLE);
     auto to = cluster_io::to_bucket(bucket_.id());
-    if (command.has_forget_garbage() && walk_.answered_by() != 0)
-      to.set_partition(walk_.answered_by());
     expiry_record removed(options_.audit_sink, bucket_, planned.remove_versions());
     auto executing = work_.execute(std::move(to), std::move(command));
     const auto reply = co_await executing;
@@ -128,24 +172,19 @@ private:
     if (planned.has_abort_upload() && reply.status() == v1::CommandReply::OK) count_ended();
     for (const auto& one : reply.removals())
       if (one.status() == v1::CommandReply::OK) count_ended();
-    co_await leave_room_for_clients();
     if (reply.status() == v1::CommandReply::TOO_MUCH_AT_ONCE)
-      co_await remove_singly(planned.remove_versions());
+      co_await remove_singly(planned.remove_versions(), pacing);
   }
 
   /// Objects of very many parts are too much for one command together.
-  task<void> remove_singly(const v1::RemoveVersions& many) {
+  task<void> remove_singly(const v1::RemoveVersions& many, walks::pace& pacing) {
     for (const auto& one : many.all()) {
       v1::Command single;
       single.mutable_remove_versions()->set_bucket_id(many.bucket_id());
       *single.mutable_remove_versions()->add_all() = one;
-      co_await execute(single);
+      co_await pacing.rest();
+      co_await execute(single, pacing);
     }
-  }
-
-  task<void> leave_room_for_clients() {
-    auto pausing = work_.sleep(options_.expiry_pause);
-    co_await pausing;
   }
 
   void count_ended(std::uint64_t count = 1) {
@@ -159,10 +198,11 @@ private:
   const collector_options& options_;
   const v1::BucketRecord& bucket_;
   const jobs::progress& run_;
-  expiry_walk walk_;
-  v1::BucketRecord ruling_;  ///< has the rules that were read last
-  bool has_doubts_ = false;  ///< the walk is repeated in the next round
-  std::uint64_t ended_ = 0;  ///< versions, files and uploads
+  walks::Position& position_;
+  file_expiry files_;
+  std::vector<expiry_plan> plans_;  ///< one for each piece
+  bool has_doubts_ = false;         ///< the walk is repeated in the next round
+  std::uint64_t ended_ = 0;         ///< versions, files and uploads
 };
 
 class expirer {
@@ -172,7 +212,10 @@ public:
   task<void> operator()(jobs::progress& run) {
     const auto hour = options_.clock->now_ms() /
                       std::min(options_.sweep_interval, options_.lifecycle_day / 4).count();
-    if (std::exchange(hour_, hour) != hour) walked_.clear();
+    if (std::exchange(hour_, hour) != hour) {
+      walked_.clear();
+      interrupted_.clear();
+    }
     const auto map = co_await known_map(work_, options_);
     v1::ListBuckets filter;
     filter.set_having(v1::BucketSetting::LIFECYCLE);
@@ -185,17 +228,21 @@ private:
   bool is_due(const v1::ClusterMap& map, const v1::BucketRecord& bucket) const {
     const auto before = walked_.find(bucket.id());
     return find_setting(bucket, v1::BucketSetting::LIFECYCLE) != nullptr &&
-           walks(map, options_.self, bucket.id(), hour_) &&
+           is_walked_by(map, options_.self, bucket.id(), hour_) &&
            (before == walked_.end() || before->second != bucket.tick());
   }
 
   task<void> visit(const v1::ClusterMap& map, const v1::BucketRecord& bucket, jobs::progress& run) {
     if (!is_due(map, bucket)) co_return;
-    bucket_expiry expiry(work_, options_, bucket, run);
+    auto resumed = interrupted_.extract({bucket.id(), bucket.tick()});
+    auto position = resumed ? std::move(resumed.mapped()) : walks::start_of(map, bucket);
+    bucket_expiry expiry(work_, options_, bucket, run, position);
     // What has ended before a failure is logged too.
     auto walking = run.attempt("bucket " + bucket.name(), expiry.walk());
     const auto has_succeeded = co_await walking;
     if (has_succeeded && expiry.is_complete()) walked_[bucket.id()] = bucket.tick();
+    if (!has_succeeded && !expiry.has_doubts())
+      interrupted_[{bucket.id(), bucket.tick()}] = position;
     if (expiry.ended() == 0) co_return;
     log::info("collector.expired", {{"bucket", bucket.name()}, {"ended", expiry.ended()}});
     if (options_.counts)
@@ -209,12 +256,12 @@ private:
   const collector_options& options_;
   std::int64_t hour_ = 0;
   std::map<std::string, std::uint64_t> walked_;  ///< in this hour: buckets' ids, and their ticks
+  std::map<std::pair<std::string, std::uint64_t>, walks::Position> interrupted_;  ///< likewise
 };
 
 }  // namespace
 
 jobs::job expiry_job(jobs::context& work, const collector_options& options) {
-  // A retry walks the bucket from its beginning, so it waits longer than usual.
   return {.name = "expire",
           .pace = {.interval = std::min(options.interval, options.lifecycle_day / 8),
                    .retry = {std::chrono::seconds(5), std::chrono::seconds(30)},

@@ -23,34 +23,23 @@ file_expiry::file_expiry(jobs::context& work, const collector_options& options,
   setup_->send_callback = options.send_callback;
   setup_->metadata_timeout = options.timeout;
   setup_->random = {std::shared_ptr<void>(), options.random};  // it outlives the collectors
-  position_.set_items_max(options.expiry_items);
-  position_.set_with_tags(true);
-  const auto rules = setting_of<v1::LifecycleRules>(bucket, v1::BucketSetting::LIFECYCLE)
+}
+
+std::optional<std::string> file_expiry::common_prefix() const {
+  const auto rules = setting_of<v1::LifecycleRules>(bucket_, v1::BucketSetting::LIFECYCLE)
                          .value_or(v1::LifecycleRules());
-  auto& common = *position_.mutable_prefix();
+  std::optional<std::string> common;
   for (const auto& rule : rules.rules()) {
     if (!files::expires_files(rule)) continue;
-    if (!std::exchange(has_more_, true)) common = rule.prefix();
-    common.erase(std::ranges::mismatch(common, rule.prefix()).in1, common.end());
+    if (!common) common = rule.prefix();
+    common->erase(std::ranges::mismatch(*common, rule.prefix()).in1, common->end());
   }
+  return common;
 }
 
 /// A client bounds its total wait, so each call gets its own.
 cluster_io::actor_client file_expiry::new_client() const {
   return {work_.actor(), setup_, "", [&work = work_] { work.tidy(); }};
-}
-
-task<file_expiry::file_list> file_expiry::next_page() {
-  files::Query query;
-  *query.mutable_list_objects() = position_;
-  auto cluster = new_client();
-  const auto reply = co_await files::call(cluster, bucket_.id(), query);
-  if (reply.error() != files::OK && reply.error() != files::ERR_NO_BUCKET)
-    throw jobs::failure{"its files cannot be listed: " + files::Error_Name(reply.error())};
-  const auto& page = reply.listing();
-  has_more_ = page.truncated();
-  position_.set_after(std::max({position_.after(), page.next_after(), page.resume_after()}));
-  co_return file_list(page.objects().begin(), page.objects().end());
 }
 
 const v1::LifecycleRule* file_expiry::rule_ending(const v1::ListedObject& file,

@@ -1,5 +1,5 @@
-/// FILE EXPIRY: one pass over the files of a file bucket, which removes those that its lifecycle
-/// rules end (docs/decisions/0088). The calls throw `jobs::failure`.
+/// FILE EXPIRY: removes the files of a walk that their bucket's lifecycle rules end
+/// (docs/decisions/0088). The calls throw `jobs::failure`.
 #pragma once
 
 #include "actors/collector/collector_jobs.hpp"
@@ -12,17 +12,17 @@ class file_expiry {
 public:
   using file_list = std::vector<v1::ListedObject>;
 
-  /// It lists only the part of the tree that the bucket's rules are about.
   file_expiry(jobs::context& work, const collector_options& options,
               const v1::BucketRecord& bucket);
 
-  /// It also ends at a partition that doubts the time.
-  bool has_more() const { return has_more_ && !met_clock_jump_; }
+  /// Returns the part of the tree that the bucket's rules are about, if there is one.
+  std::optional<std::string> common_prefix() const;
+  cluster_io::actor_client new_client() const;
+
   bool met_clock_jump() const { return met_clock_jump_; }
   /// Returns whether a partition has asked to try a file again later.
   bool is_postponed() const { return is_postponed_; }
 
-  task<file_list> next_page();
   /// Drops the files that are not due by this node's clock.
   void keep_due(file_list& listed, const v1::LifecycleRules& rules) const;
   /// Drops the files that no majority lists in the same way. Returns whether there were none.
@@ -32,7 +32,6 @@ public:
   task<std::uint64_t> remove_some(file_list& listed, const v1::LifecycleRules& rules);
 
 private:
-  cluster_io::actor_client new_client() const;
   const v1::LifecycleRule* rule_ending(const v1::ListedObject& file,
                                        const v1::LifecycleRules& rules) const;
   /// Clears the key of a file that is not confirmed.
@@ -42,8 +41,7 @@ private:
   const collector_options& options_;
   const v1::BucketRecord& bucket_;
   std::shared_ptr<cluster_io::setup> setup_;
-  v1::ListObjects position_;
-  bool has_more_ = false, met_clock_jump_ = false, is_postponed_ = false;
+  bool met_clock_jump_ = false, is_postponed_ = false;
 };
 
 }  // namespace dunlin::collector

@@ -2,12 +2,14 @@
 #include "actors/collector/collector_jobs.hpp"
 #include "actors/collector/collector_plan.hpp"
 #include "actors/collector/garbage_cursor.hpp"
+#include "messages/classes/protocol.hpp"
 #include "messages/clock_jump.hpp"
 #include "messages/majority.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <ranges>
+#include <span>
 
 namespace dunlin::collector {
 namespace {
@@ -65,6 +67,7 @@ private:
       auto plan = co_await plan_next(map, id, cursor.after());
       if (plan.unplaced > 0)
         log::warn("collector.garbage_unplaced", {{"partition", id}, {"rows", plan.unplaced}});
+      co_await return_debts(std::move(plan.debts));
       const auto freed = co_await free_planned(plan);
       auto forgetting = forget(id, plan.forget(freed), run);
       co_await forgetting;
@@ -94,6 +97,27 @@ private:
         listed.garbage(confirmed.garbage_size()).since_ms() <= due_ms)
       count_unconfirmed(options_, "garbage");
     co_return plan_garbage(confirmed, map, due_ms, options_.garbage_ranges);
+  }
+
+  /// After a split, their lenders may lie in any partition of their buckets.
+  task<void> return_debts(std::vector<v1::Layout> debts) {
+    constexpr std::size_t debts_at_once = 128;
+    std::ranges::stable_sort(debts, {}, [](const v1::Layout& one) {
+      const auto& lender = one.loan().lender();
+      return std::tie(lender.bucket_id(), lender.key(), lender.upload_id());
+    });
+    for (std::span rest(debts); !rest.empty();) {
+      const auto some = rest.first(std::min(rest.size(), debts_at_once));
+      classes::PageCommand command;
+      command.mutable_debts()->Assign(some.begin(), some.end());
+      const auto& first = some.front().loan().lender();
+      const auto reply = co_await work_.call<classes::PageReply>(
+          cluster_io::to_bucket(first.bucket_id()),
+          classes::debt_protocol.command(first.bucket_id(), first.key(), command));
+      if (reply.returned() == 0) throw jobs::failure{"a partition takes no borrowed pages back"};
+      DUNLIN_REACHED("collector.debt_returned");
+      rest = rest.subspan(std::min<std::size_t>(reply.returned(), some.size()));
+    }
   }
 
   /// Returns the replicas that are done with the plan.

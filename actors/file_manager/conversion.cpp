@@ -235,12 +235,11 @@ private:
     if (is_directory) object("is also the directory of other keys");
   }
 
-  /// Only the rows of the parts have their nonces.
+  /// Only the rows of the parts have their nonces and their lenders.
   task<std::vector<NewSegment>> runs_of(const std::string& key, const v1::ObjectRecord& record,
                                         Cipher cipher) {
     std::vector<NewSegment> runs;
-    const auto needs_parts = !record.upload_id().empty() &&
-                             (record.layout().runs().empty() || cipher.content_key() != 0);
+    const auto needs_parts = !record.upload_id().empty();
     if (!needs_parts) add_lent_runs(runs, record.layout(), cipher);
     v1::PartitionQuery query;
     auto& wish = *query.mutable_list_parts();

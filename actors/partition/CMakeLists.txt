@@ -23,6 +23,7 @@ add_subdirectory(file_limits)
 add_subdirectory(damage)
 add_subdirectory(sizes)
 add_subdirectory(backup_job)
+add_subdirectory(walks)
 add_subdirectory(rest)
 add_subdirectory(leases)
 

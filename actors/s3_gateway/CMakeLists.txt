@@ -17,8 +17,8 @@ dunlin_library(s3_core
     files/leased_paths.cpp files/snapshot_keys.cpp
     tenancy.cpp events/configuration.cpp events/verbs.cpp replication/configuration.cpp replication/verbs.cpp
     audit/access_lines.cpp audit/logging.cpp audit/recording.cpp audit/records.cpp hashing/body_digest.cpp hashing/hasher_core.cpp
-    console_keys.cpp watch/token.cpp watch/verb.cpp
-  LINK dunlin::operator_rules dunlin::audit dunlin::audit_protocol dunlin::sizes_protocol dunlin::user_names_protocol dunlin::kms dunlin::tenancy dunlin::event_rules dunlin::file_client dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::policy_facts dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp files/file_bucket.cpp)
+    console_keys.cpp watch/token.cpp watch/verb.cpp verbs/walks.cpp verbs/rename.cpp copying.cpp
+  LINK dunlin::bucket_walk dunlin::operator_rules dunlin::audit dunlin::audit_protocol dunlin::sizes_protocol dunlin::user_names_protocol dunlin::kms dunlin::tenancy dunlin::event_rules dunlin::file_client dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::policy_facts dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp files/file_bucket.cpp)
 
 # Shell: one actor a request, and the hashers that they share.
 dunlin_library(s3_gateway GROUP endpoints

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/audit/recording.hpp"
 #include "actors/s3_gateway/ending.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 
@@ -160,6 +161,36 @@ task<void> copy_source::expect_tags_readable() {
     throw to_failure(remote_->piece().refusal_of_tags());
   std::vector<permission> wanted(1, permission_of(operation_named("GetObjectTagging"), where()));
   if (!remote_) co_await expect_rights(from_, std::move(wanted));
+}
+
+bool copy_source::is_beside(const context& c) const {
+  return !remote_ && from_.bucket.id() == c.bucket.id() && !holds_files(from_) && !holds_files(c);
+}
+
+v1::CopySource copy_source::name() const {
+  v1::CopySource made;
+  made.set_key(where().key);
+  made.mutable_version()->set_id(record().version());
+  made.set_tick(record().tick());
+  return made;
+}
+
+task<std::optional<v1::PartRecord>> copy_source::whole_part() try {
+  const auto range = source_range(from_.request(), record().size());
+  v1::PartRecord part;
+  if (record().parts().empty()) {
+    part.set_size(record().size());
+    part.set_etag(record().etag());
+    *part.mutable_checksum() = record().checksum();
+  } else {
+    part_cursor parts(from_, record());
+    co_await parts.advance_to_byte(range.offset);
+    if (parts.range().offset == range.offset) part = parts.part();
+  }
+  if (part.size() != range.length) co_return std::nullopt;
+  co_return part;
+} catch (const unreadable&) {
+  co_return std::nullopt;
 }
 
 void copy_source::begin(std::uint64_t skipped) {

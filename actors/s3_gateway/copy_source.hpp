@@ -1,5 +1,5 @@
 /// COPY SOURCE: the object that x-amz-copy-source names, read as a GET of the same user would read
-/// it. Its bytes are written anew: pages belong to one key, and go with it (decision 18).
+/// it.
 #pragma once
 
 #include "actors/s3_gateway/byte_source.hpp"
@@ -31,6 +31,13 @@ public:
   void add_version(std::vector<http::header>& to) const;
   /// Throws AccessDenied unless the user may read its tags, too.
   task<void> expect_tags_readable();
+
+  /// Returns whether it is an object of the context's bucket, and not a file.
+  bool is_beside(const context& c) const;
+  /// Returns what a partition needs to find this very version.
+  v1::CopySource name() const;
+  /// Returns the part that is exactly the range to be copied. A whole object counts as part 0.
+  task<std::optional<v1::PartRecord>> whole_part();
 
   /// Before next(). Throws for a range or size that cannot be copied.
   void begin(std::uint64_t skipped = 0);

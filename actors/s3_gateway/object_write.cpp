@@ -56,6 +56,8 @@ cache_written outcome_of(const result<v1::CommandReply>& reply, effect does, std
 task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Command command) {
   const auto does = effect_of(command);
   auto body = command.put_object().record().body().bytes();
+  const auto renames = command.put_object().source().removes();
+  if (renames) keys.push_back(command.put_object().source().key());
   std::vector<std::uint64_t> tickets(keys.size());
   // A cache that does not answer takes nothing from the write itself.
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -71,7 +73,7 @@ task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Comman
   const bool untouched = what.outcome == cache_outcome::refused;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (untouched && tickets[i] == 0) continue;
-    auto one = what;
+    auto one = renames && i > 0 ? outcome_of(reply, effect::unsaid, {}) : what;
     one.ticket = tickets[i];
     one.key = std::move(keys[i]);
     co_await c.world.end_write(cached::object, std::move(one));

@@ -9,6 +9,7 @@
 #include "actors/s3_gateway/replication/verbs.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/verbs/own_view.hpp"
+#include "actors/s3_gateway/verbs/walks.hpp"
 #include "actors/s3_gateway/watch/verb.hpp"
 #include "actors/s3_gateway/website/verbs.hpp"
 
@@ -58,6 +59,18 @@ operation control(std::string_view name, std::string_view method, std::string_vi
   auto row = setting(name, method, control_tags, action, verb, {"x-amz-account-id"});
   if (method == "POST") row.body = body_kind::document;
   return row;
+}
+
+operation walk(std::string_view name, std::string_view method, names selectors, verb_type verb,
+               const names& parameters = {}) {
+  return {.name = name,
+          .method = method,
+          .on = scope::bucket,
+          .selectors = std::move(selectors),
+          .parameters = joined({"prefix"}, parameters),
+          .action = "s3:ListBucket",
+          .bucket = bucket_source::leader,
+          .verb = verb};
 }
 
 /// On something that a version has beside its bytes.
@@ -379,6 +392,18 @@ std::span<const operation> operations() {
        .action = "s3:PutObject",
        .misread = misreading::harmful,
        .verb = copy_object},
+      {.name = "RenameObject",
+       .method = "PUT",
+       .on = scope::object,
+       .selectors = {"renameObject"},
+       .headers = {"x-amz-rename-source", "x-amz-rename-source-if-match",
+                   "x-amz-rename-source-if-none-match", "x-amz-rename-source-if-modified-since",
+                   "x-amz-rename-source-if-unmodified-since", "x-amz-client-token", "if-match",
+                   "if-none-match"},
+       .action = "s3:PutObject",
+       .rights = rights_check::by_verb,
+       .misread = misreading::harmful,
+       .verb = rename_object},
       {.name = "GetObject",
        .method = "GET",
        .on = scope::object,
@@ -458,6 +483,25 @@ std::span<const operation> operations() {
       customer_operation(files::BucketOrder::CREATE_SNAPSHOT),
       customer_operation(files::BucketOrder::DELETE_SNAPSHOT),
       customer_operation(files::BucketOrder::SCHEDULE_SNAPSHOTS),
+
+      // ---- not of S3: walks over a bucket ----
+      walk("EmptyBucket", "POST", {"dunlin-empty"}, start_order),
+      walk("CancelEmptying", "POST", {"dunlin-empty", "cancel"}, cancel_order),
+      walk("GetEmptying", "GET", {"dunlin-empty"}, get_order),
+      walk("RewindBucket", "POST", {"dunlin-rewind"}, start_order, {"to"}),
+      walk("CancelRewind", "POST", {"dunlin-rewind", "cancel"}, cancel_order),
+      walk("GetRewind", "GET", {"dunlin-rewind"}, get_order),
+      walk("PlanRewind", "GET", {"dunlin-rewind-plan"}, plan_rewind, {"to", "after"}),
+      walk("GetFolderSizes", "GET", {"dunlin-folders"}, get_folder_sizes, {"depth", "after"}),
+      walk("GetInventory", "GET", {"dunlin-inventory"}, get_inventory, {"after"}),
+      {.name = "RewindObject",
+       .method = "POST",
+       .on = scope::object,
+       .selectors = {"dunlin-rewind"},
+       .parameters = {"versionId", "over"},
+       .action = "s3:PutObject",
+       .rights = rights_check::by_verb,
+       .verb = rewind_object},
 
       // ---- uploads in parts ----
       {.name = "ListMultipartUploads",

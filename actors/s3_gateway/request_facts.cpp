@@ -94,7 +94,7 @@ bool continues_upload(const context& c) {
 further_facts facts_of_new_object(const context& c) {
   auto all = facts_of_own_headers(c);
   if (!c.what->describes_object()) return all;
-  const auto copies_tags = c.what->name == "CopyObject" &&
+  const auto copies_tags = find_header(c.request(), "x-amz-copy-source") &&
                            header_text(c.request(), "x-amz-tagging-directive") != "REPLACE";
   // A header that cannot be read says nothing: its verb refuses it.
   try {

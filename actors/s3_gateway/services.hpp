@@ -84,7 +84,8 @@ struct options {
   std::shared_ptr<download_budget> downloads{};        ///< null: every download reads ahead
   v1::CorsRules cors{};                                ///< of the buckets that have none
   std::function<std::vector<node_summary>()> nodes{};  ///< null: they are not told
-  bool limits_quotas = false;  ///< a new quota must fit into objects.oversubscription
+  std::function<void()> wake_walks{};  ///< tells the node of a new order to walk a bucket
+  bool limits_quotas = false;          ///< a new quota must fit into objects.oversubscription
 };
 
 class services : public virtual cluster_io::cluster_client {

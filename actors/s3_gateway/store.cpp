@@ -71,11 +71,11 @@ public:
   std::uint64_t size() const { return size_; }
   std::uint64_t announced_size() const { return body_.least_bytes(); }
 
-  /// After its end: fills in what an object and a part have alike.
+  /// After its end: fills in what an object and a part have alike. A rename keeps its ETag.
   template <class Record>
   void describe(Record& record) const {
     record.set_size(size_);
-    record.set_etag(etag_under(key_, body_.digests.etag()));
+    if (record.etag().empty()) record.set_etag(etag_under(key_, body_.digests.etag()));
     if (body_.digests.checksum()) *record.mutable_checksum() = *body_.digests.checksum();
   }
 
@@ -147,10 +147,12 @@ task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Prec
   *put.mutable_record() = record;
   put.mutable_record()->set_allocated_body(body);
   if (!empty(wanted) || wanted.unless_buried()) *put.mutable_precondition() = std::move(wanted);
+  if (c.source) *put.mutable_source() = *c.source;
   if (planted(bug::condition_checked_early)) co_await judge_condition_by_a_read(c, put);
   auto name = c.where.key;
   const auto reply = co_await execute_on_object(c, std::move(name), std::move(command));
   expect_ok(reply.status());
+  if (c.source && !reply.removals().empty()) c.source->clear_removes();
   record.set_version(reply.version());
   record.set_modified_ms(reply.has_object() ? reply.object().modified_ms() : c.world.now_ms());
   co_return record;
@@ -212,18 +214,22 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   auto layout = co_await store_pages(c, upload_id, number, std::move(first), pieces);
   *part.record.mutable_layout() = std::move(layout);
   pieces.describe(part.record);
+  co_await name_part(c, upload_id, part.record);
+  if (unasked) part.record.clear_checksum();
+  add_encryption(part.headers, c, key.stored);
+  co_return part;
+}
 
+task<void> name_part(context& c, const std::string& upload_id, const v1::PartRecord& part) {
   v1::Command command;
   auto& put = *command.mutable_put_part();
   put.set_bucket_id(c.bucket.id());
   put.set_key(c.where.key);
   put.set_upload_id(upload_id);
-  *put.mutable_record() = part.record;
+  *put.mutable_record() = part;
+  if (c.source) *put.mutable_source() = *c.source;
   const auto reply = co_await execute_in_bucket(c, std::move(command));
   expect_ok(reply.status());
-  if (unasked) part.record.clear_checksum();
-  add_encryption(part.headers, c, key.stored);
-  co_return part;
 }
 
 }  // namespace dunlin::s3

@@ -55,5 +55,7 @@ struct stored_part {
 /// Throws NoSuchUpload.
 task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t number,
                              byte_source& body);
+/// The last step of store_part().
+task<void> name_part(context& c, const std::string& upload_id, const v1::PartRecord& part);
 
 }  // namespace dunlin::s3

@@ -30,6 +30,10 @@ task<void> delete_object(context& c);
 task<void> copy_object(context& c);
 task<void> copy_part(context& c);
 
+// In verbs/rename.cpp.
+task<void> rename_object(context& c);
+task<void> rewind_object(context& c);
+
 task<void> create_upload(context& c);
 task<void> upload_part(context& c);
 task<void> list_parts(context& c);

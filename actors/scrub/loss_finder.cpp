@@ -1,6 +1,8 @@
 #include "actors/scrub/loss_finder.hpp"
 
 #include "actors/scrub/file_paths.hpp"
+#include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/jobs/metadata.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
@@ -62,10 +64,20 @@ task<judgement> examine(scrub_calls& at, span_checker& checker, const Target& ta
   co_return judgement{std::move(loss)};
 }
 
+void suspect_copies(scrub_calls& at, const Loss& found) {
+  const auto& run = found.example().layout().runs(0);
+  if (found.target().inode() != 0 || classes::is_external(run.replica_set())) return;
+  const auto page = page_at(run.first_page(), found.example().offset() / run.page_bytes());
+  at.options.cluster->suspects->put_back({.reads = {}, .needs_scrub = true, .pages = {page}});
+}
+
 task<judgement> review(scrub_calls& at, span_checker& checker, const Loss& listed) {
   finding found;
   const auto is_needed = co_await still_needs(at, listed.target(), listed.example());
-  if (is_needed) co_await checker.check(listed.example(), found);
+  if (is_needed)
+    co_await checker.check(listed.example(), found);
+  else
+    suspect_copies(at, listed);
   if (found.lost_bytes > 0 || found.is_unsure || planted<"loss_stays_listed">())
     co_return judgement{listed};
   co_return co_await examine(at, checker, listed.target());

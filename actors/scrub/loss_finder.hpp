@@ -15,6 +15,9 @@ task<judgement> examine(scrub_calls& at, span_checker& checker, const Target& ta
 /// Examines a listed object again. The checker must be deep.
 task<judgement> review(scrub_calls& at, span_checker& checker, const Loss& listed);
 
+/// Asks for a scrub, because copies or a renamed object may need the same pages.
+void suspect_copies(scrub_calls& at, const Loss& found);
+
 /// Gives losses of one bucket their names, and puts them on the list.
 task<void> record_losses(scrub_calls& at, const stored_bucket& bucket, std::vector<Loss> found);
 

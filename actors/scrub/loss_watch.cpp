@@ -64,6 +64,7 @@ task<void> loss_watch::check_reads(signs& met, const jobs::progress& run) {
     run.add(1);
     if (judged.is_unsure) met.needs_scrub = true;
     if (!judged.loss) continue;
+    suspect_copies(at_, *judged.loss);
     std::vector<Loss> found(1, std::move(*judged.loss));
     co_await record_losses(at_, *bucket, found);
   }

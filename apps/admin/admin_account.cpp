@@ -86,6 +86,10 @@ void act_as_root(const admin_call& call) {
     return refuse(call.exchange, 400, "this node does not know that action");
   if (order.action() != AccountOrder::IAM && !s3::valid_bucket_name(order.bucket()))
     return refuse(call.exchange, 400, fmt::format("{:?} is not a bucket name", order.bucket()));
+  if (order.action() >= AccountOrder::GET_BUCKET &&
+      std::ranges::none_of(order.query(),
+                           [](auto& one) { return one.first.starts_with("dunlin-"); }))
+    return refuse(call.exchange, 400, "the query must name one of Dunlin's own requests");
   const auto cluster = call.options.in_force();
   if (const auto why =
           refusal_to_change(order, cluster.options.sections.get<topology::declarations>());

@@ -19,6 +19,7 @@
 #include "actors/partition/sizes/module.hpp"
 #include "actors/partition/usage/module.hpp"
 #include "actors/partition/users/module.hpp"
+#include "actors/partition/walks/module.hpp"
 #include "messages/classes/protocol.hpp"
 #include "messages/replication/rules.hpp"
 
@@ -63,6 +64,7 @@ inline std::vector<machine::module_spec> product_modules() {
       cluster_settings::settings_commands().with_effect(frees),
       declarations::ledger_commands().with_effect(frees),
       backup_job::schedule_commands().with_effect(frees),
+      walks::order_commands().with_effect(frees),
   };
 }
 

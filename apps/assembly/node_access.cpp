@@ -222,6 +222,13 @@ static void start_access(node_state& node) {
   requests->fixed = fixed_gateway_options(node);
   requests->storing = with_caches(std::move(parts), node.caches, services::s3);
   requests->managing = with_caches(std::move(managing), node.caches, services::management);
+  // The walk manager starts later, because it sends its requests to this gateway.
+  const auto walker = std::make_shared<live<caf::actor_addr>>();
+  node.offer("walk manager's address", walker);
+  requests->fixed.protocol.wake_walks = [walker] {
+    if (const auto to = caf::actor_cast<caf::actor>(*walker->get()))
+      caf::anon_send(to, caf::update_atom::value);
+  };
   requests->use(of, *of.settings->get());
   node.offer("s3 gateway", requests);
   access.start = [requests, actors = of.actors, open = of.connections, book = of.ports.book](

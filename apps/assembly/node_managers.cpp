@@ -1,7 +1,9 @@
 // The managers that need little wiring, and the node manager.
+#include "actors/access_node/access_node.hpp"
 #include "actors/operators/registrar.hpp"
 #include "actors/scrub/scrub_manager.hpp"
 #include "actors/size_manager/size_manager.hpp"
+#include "actors/walk_manager/walk_manager.hpp"
 #include "apps/assembly/role_starts.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cluster_map.hpp"
@@ -40,6 +42,18 @@ result<void> keep_registrar(node_state& node) {
   const auto options = node.manager_options(operators::long_patience);
   node.keep_and_offer(operators::registrar_role,
                       operators::spawn_registrar(node.of.system, options));
+  return {};
+}
+
+result<void> keep_walk_manager(node_state& node) {
+  auto options = node.manager_options<walks::manager_options>();
+  options.gateway = {acceptor_of(node.access.entry, node.access.gate),
+                     node.offered.find<decltype(options.gateway.secrets)>("secret sealer"),
+                     node.of.cluster.options.region};
+  const auto manager = walks::spawn_walk_manager(node.of.system, std::move(options));
+  node.keep("walk manager", manager);
+  node.offered.find<std::shared_ptr<live<caf::actor_addr>>>("walk manager's address")
+      ->set(manager.address());
   return {};
 }
 

@@ -103,6 +103,7 @@ result<void> release_log(node_state& node);
 result<void> keep_scrub_manager(node_state& node);
 void follow_scrub_interval(node_state& node, const settings_change& change);
 result<void> keep_registrar(node_state& node);
+result<void> keep_walk_manager(node_state& node);
 result<void> keep_size_manager(node_state& node);
 result<void> wake_size_manager(node_state& node, const map_change& change);
 result<void> offer_request_watch(node_state& node);

@@ -98,6 +98,7 @@ std::vector<role_description>& all_roles() {
        .enabled_by = role::access,
        .start = keep_applier,
        .on_settings = {wake_applier}},
+      {.name = "walk manager", .enabled_by = role::access, .start = keep_walk_manager},
       // The manager stays last, because it watches the actors of all roles before it.
       {.name = "manager",
        .needs_layout = false,

@@ -334,17 +334,29 @@ private:
 
   /// The places of those of which the cluster has lost a piece.
   std::set<std::size_t> save_pieces(const std::vector<v1::SavedVersion>& all) {
+    // Copies share pieces.
+    std::map<std::string, std::pair<piece, std::vector<std::size_t>>> wanted;
+    std::vector<std::string> in_order;
     for (std::size_t place = 0; place < all.size(); ++place)
-      for (const auto& one : pieces_of(all[place]))
-        if (auto name = archive_.name_of(one); is_stored(name, one.length()))
+      for (const auto& one : pieces_of(all[place])) {
+        auto name = archive_.name_of(one);
+        if (is_stored(name, one.length())) {
           in_.advance(0, one.length());
-        else
-          crew_.add([this, place, one, name = std::move(name)] {
-            in_.advance(0, one.length());
-            if (const auto bytes = read_piece(in_, one)) return store(name, *bytes);
-            const std::scoped_lock held{guard_};
-            lost_.insert(place);
-          });
+          continue;
+        }
+        auto& [its, places] = wanted[name];
+        if (places.empty()) in_order.push_back(std::move(name));
+        its = one;
+        places.push_back(place);
+      }
+    for (const auto& name : in_order)
+      crew_.add([this, name, found = std::move(wanted[name])] {
+        const auto& [one, places] = found;
+        in_.advance(0, one.length() * places.size());
+        if (const auto bytes = read_piece(in_, one)) return store(name, *bytes);
+        const std::scoped_lock held{guard_};
+        lost_.insert(places.begin(), places.end());
+      });
     crew_.finish();
     return std::exchange(lost_, {});
   }

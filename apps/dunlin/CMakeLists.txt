@@ -19,12 +19,12 @@ set(without_cli11
     customer_client.cpp remote_cluster.cpp signed_endpoint.cpp
     follow.cpp hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp order_client.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
     sealing_view.cpp restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp
-    devices.cpp disk_protection.cpp disk_watch.cpp invitation.cpp key_copies.cpp member_watch.cpp secret_files.cpp secret_sender.cpp secret_sharing.cpp serve_settings.cpp minio_habits.cpp served_disks.cpp served_folder.cpp
+    devices.cpp disk_protection.cpp disk_watch.cpp invitation.cpp key_copies.cpp member_watch.cpp secret_files.cpp secret_sender.cpp secret_sharing.cpp serve_settings.cpp minio_habits.cpp bucket_contents.cpp served_disks.cpp served_folder.cpp
     kubernetes/api.cpp kubernetes/controller.cpp kubernetes/founding.cpp kubernetes/keys.cpp kubernetes/plan.cpp)
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11} preflight.cpp kept_layout.cpp
   LINK dunlin::account_orders_protocol dunlin::assembly dunlin::bucket_cache dunlin::node_process dunlin::s3_client pugixml::pugixml
     dunlin::kms_orders_protocol dunlin::tenant_orders_protocol dunlin::backup_web dunlin::importing dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_client dunlin::file_messages dunlin::http dunlin::layout
-    dunlin::sealing_protocol dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
+    dunlin::sealing_protocol dunlin::walks_protocol dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
     dunlin::admin_client dunlin::cluster_settings_protocol dunlin::operator_rules dunlin::clock_protocol dunlin::cluster_view dunlin::console dunlin::damage_protocol dunlin::job_report_protocol dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT PkgConfig::GFSHARE fmt::fmt)
 # CLI11 consists of headers, so each unit that includes it compiles all of it. The unity build has only one such unit.
 set_target_properties(dunlin_commands PROPERTIES UNITY_BUILD_MODE GROUP)

@@ -1,5 +1,6 @@
 #include "apps/dunlin/account_client.hpp"
 
+#include "apps/dunlin/follow.hpp"
 #include "apps/dunlin/json_output.hpp"
 #include "apps/dunlin/load.hpp"
 #include "runtime/text.hpp"
@@ -99,12 +100,31 @@ bool account_client::has_bucket(const std::string& name) const {
 }
 
 void account_client::delete_bucket(const std::string& name) const {
-  const auto answer = send(order_on_bucket(AccountOrder::DELETE_BUCKET, name));
+  expect_success_on(name, send(order_on_bucket(AccountOrder::DELETE_BUCKET, name)));
+}
+
+/// All these requests may be repeated, so an election or a restart does not end the command.
+std::string account_client::call_bucket(const std::string& method, const std::string& bucket,
+                                        const xml_fields& query) const {
+  auto order = order_on_bucket(
+      method == "GET" ? AccountOrder::GET_BUCKET : AccountOrder::POST_BUCKET, bucket);
+  order.mutable_query()->insert(query.begin(), query.end());
+  AccountReport answer;
+  const auto look = [&] {
+    answer = send(order);
+    return waiting_for{answer.status() == 503 ? "the cluster is busy" : ""};
+  };
+  follow(look, {.timeout = 3 * account_patience, .prints = false});
+  expect_success_on(bucket, answer);
+  return answer.body();
+}
+
+void account_client::expect_success_on(const std::string& name, const AccountReport& answer) const {
   const std::string code = xml_of(answer).select_node("//Error/Code").node().child_value();
   if (code == "NoSuchBucket") throw std::runtime_error("there is no bucket " + name);
   if (code == "BucketNotEmpty")
     throw std::runtime_error("the bucket " + name +
-                             " is not empty; delete its objects, versions or files first");
+                             " is not empty; --force removes its objects, versions or files");
   if (code == "PermanentRedirect")
     throw std::runtime_error("the bucket " + name +
                              " is in another region; give that region's FILE");
@@ -144,7 +164,7 @@ CLI::App& add_account_command(CLI::App& parent, action& chosen, const std::strin
       document = output.json;
       // With --json, a new secret must not also appear on standard error.
       if (command.count("--json") == 0) std::cout << output.text;
-      return done;
+      return output.failure.empty() ? done : complain(output.failure);
     });
   };
   on_command(command, chosen, with_json_flag(command, report));

@@ -31,7 +31,13 @@ public:
                   const std::string& document) const;
   void delete_setting(const std::string& bucket, const std::string& setting) const;
 
+  /// Makes one of Dunlin's own GET or POST requests, and returns the body of its reply.
+  std::string call_bucket(const std::string& method, const std::string& bucket,
+                          const xml_fields& query) const;
+
 private:
+  /// Explains the usual errors of a request about a bucket.
+  void expect_success_on(const std::string& name, const tenants::AccountReport& answer) const;
   tenants::AccountReport send(tenants::AccountOrder order) const;
 
   order_client through_;
@@ -42,6 +48,7 @@ private:
 struct account_output {
   std::string text;
   boost::json::object json;
+  std::string failure{};  ///< follows the text, and makes the exit code 1
 };
 
 using account_action = std::function<account_output(const account_client&)>;

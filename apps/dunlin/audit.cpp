@@ -9,9 +9,6 @@
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/order_client.hpp"
 #include "messages/audit/audit.pb.h"
-#include "runtime/crypto/random.hpp"
-#include "runtime/policy/iso_time.hpp"
-#include "runtime/topology/values.hpp"
 
 namespace dunlin::commands {
 namespace {
@@ -154,16 +151,8 @@ private:
   std::set<std::string> warnings_;
 };
 
-/// Reads a time, or a duration that is counted back from now. An empty text gives 0.
-std::optional<std::int64_t> audit_time(const std::string& text) {
-  if (text.empty()) return 0;
-  if (const auto ago = topology::parse_duration(text))
-    return crypto::system_wall_clock().now_ms() - ago->count();
-  return policy::parse_iso_time(text);
-}
-
 int show_audit_records(audit_words words) {
-  const auto since = audit_time(words.since), until = audit_time(words.until);
+  const auto since = past_time(words.since), until = past_time(words.until);
   if (!since || !until) {
     complain(
         fmt::format("{:?} is no time: write for example 2h, 2027-01-31 or 2027-01-31T12:00:00Z",

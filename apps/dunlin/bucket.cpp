@@ -1,7 +1,7 @@
 // dunlin bucket: creates, lists and deletes buckets, and manages the exports of file buckets.
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/access_words.hpp"
-#include "apps/dunlin/account_client.hpp"
+#include "apps/dunlin/bucket_contents.hpp"
 #include "apps/dunlin/bucket_view.hpp"
 #include "apps/dunlin/customer_client.hpp"
 #include "apps/dunlin/follow.hpp"
@@ -237,17 +237,6 @@ void take_encryption_words(CLI::App& command, bucket_words& words) {
       ->needs("--files");
 }
 
-void add_bucket_delete(CLI::App& parent, action& chosen) {
-  const auto name = std::make_shared<std::string>();
-  const auto run = [name](const account_client& account) {
-    account.delete_bucket(*name);
-    return account_output{"deleted the bucket " + *name + "\n", {{"deleted", *name}}};
-  };
-  add_account_command(parent, chosen, "delete", "Delete an empty bucket.", run, with_bucket_client)
-      .add_option("BUCKET", *name, "its name")
-      ->required();
-}
-
 }  // namespace
 
 void add_bucket(CLI::App& app, action& chosen) {
@@ -295,7 +284,7 @@ void add_bucket(CLI::App& app, action& chosen) {
   add("create", BucketOrder::CREATE, "Create a bucket. With --files, NFS clients can mount it.");
   add("list", BucketOrder::LIST_ALL, "List all buckets, with their sizes, tenants and exports.");
   add("show", BucketOrder::DESCRIBE, "Show a file bucket's export, its class and how to mount it.");
-  add_bucket_delete(parent, chosen);
+  add_bucket_contents(parent, chosen);
   add("class", BucketOrder::SET_CLASS, "Move a file bucket's data to another storage class.");
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");
   add("uploads", BucketOrder::SET_UPLOADS,

@@ -68,11 +68,16 @@ private:
     if (auto* said = dynamic_cast<sizes::SizeReport*>(&report)) return add_sizes(*said);
     auto* said = dynamic_cast<tenants::AccountReport*>(&report);
     const auto order = said ? order_in<tenants::AccountOrder>(call) : tenants::AccountOrder();
-    if (order.action() != tenants::AccountOrder::DELETE_BUCKET) throw only_operators("do this");
+    static const std::map<tenants::AccountOrder::Action, std::string> methods{
+        {tenants::AccountOrder::DELETE_BUCKET, "DELETE"},
+        {tenants::AccountOrder::GET_BUCKET, "GET"},
+        {tenants::AccountOrder::POST_BUCKET, "POST"}};
+    if (!methods.contains(order.action())) throw only_operators("do this");
     if (!order.tenant().empty()) throw only_operators("name a tenant");
-    const auto deleted = endpoint_.send({.method = "DELETE", .bucket = order.bucket()});
-    said->set_status(static_cast<std::uint32_t>(deleted.status));
-    said->set_body(deleted.body);
+    const auto reply = endpoint_.send(
+        {methods.at(order.action()), order.bucket(), {order.query().begin(), order.query().end()}});
+    said->set_status(static_cast<std::uint32_t>(reply.status));
+    said->set_body(reply.body);
   }
 
   template <class Order>

@@ -10,8 +10,10 @@
 #include "messages/operators/rules.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/http/client.hpp"
+#include "runtime/policy/iso_time.hpp"
 #include "runtime/shell_word.hpp"
 #include "runtime/text.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -49,6 +51,14 @@ static bool is_answered_by_another(const topology::cluster& of) {
       "a copy, serve it at another --address first",
       folder.string(), own.admin.text()));
   return true;
+}
+
+std::optional<std::int64_t> past_time(std::string text) {
+  if (text.empty()) return 0;
+  if (text.ends_with(" ago")) text.resize(text.rfind(' '));
+  if (const auto ago = topology::parse_duration(text))
+    return crypto::system_wall_clock().now_ms() - ago->count();
+  return policy::parse_iso_time(text);
 }
 
 void expect_file(const std::string& file) {
@@ -160,10 +170,14 @@ bool expect_shared_token(const std::string& token) {
 }
 
 void expect_confirmation(const topology::cluster& of, std::string_view consequence) {
-  std::cout << fmt::format("{}Type the cluster's name, {}, to go on: ", consequence,
-                           of.options.name)
-            << std::flush;
-  if (std::string typed; !std::getline(std::cin, typed) || typed != of.options.name)
+  expect_typed(
+      fmt::format("{}Type the cluster's name, {}, to go on: ", consequence, of.options.name),
+      of.options.name);
+}
+
+void expect_typed(std::string_view question, std::string_view name) {
+  std::cout << question << std::flush;
+  if (std::string typed; !std::getline(std::cin, typed) || plain_text::trimmed(typed) != name)
     throw reported_failure{
         complain("not confirmed, so nothing was changed; scripts confirm with --yes")};
 }

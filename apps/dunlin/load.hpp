@@ -16,6 +16,10 @@ inline bool is_url(std::string_view file) {
   return file.starts_with("http://") || file.starts_with("https://");
 }
 
+/// Reads a time, or a duration that is counted back from now, with or without "ago". An empty text
+/// gives 0.
+std::optional<std::int64_t> past_time(std::string text);
+
 /// Throws reported_failure if FILE is a URL.
 void expect_file(const std::string& file);
 
@@ -45,6 +49,8 @@ int complain(std::string_view sentence);
 /// Shows what will happen, and lets the user type the cluster's name. Throws reported_failure if
 /// another line comes, or none.
 void expect_confirmation(const topology::cluster& of, std::string_view consequence);
+/// The same for any question and name.
+void expect_typed(std::string_view question, std::string_view name);
 
 /// The certificate of a node is made before the others let it in. False, with the reason told.
 bool make_bundles(const topology::cluster& of);

@@ -1,7 +1,7 @@
 # The vocabulary is Lua, compiled into the program; each file may use those before it.
 set(modules "")
 foreach(name library show tasks checks actors partitions watches faults clients users operations files classes events audit replication tenants sealing operators settings kms caches
-    nodes services damage snapshots quotas file_read_back opening prompt)
+    nodes services damage snapshots quotas buckets file_read_back opening prompt)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lua/${name}.lua)
   file(READ lua/${name}.lua text)
   string(APPEND modules "      R\"lua(${text})lua\",\n")

@@ -11,6 +11,8 @@ namespace dunlin::classes {
 inline constexpr module_protocol<PageCommand, PageQuery, PageReply> protocol{4};
 /// For PageQuery.are_named.
 inline constexpr module_protocol<PageCommand, PageQuery, PageReply> batch_protocol{protocol.id, 20};
+/// For PageCommand.debts.
+inline constexpr module_protocol<PageCommand, PageQuery, PageReply> debt_protocol{protocol.id, 23};
 
 /// Each page counts as one byte, because only the ids matter.
 inline Reservation pages_of_item(const v1::Item& item, std::uint32_t set, const std::string& first,

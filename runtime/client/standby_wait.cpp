@@ -41,6 +41,8 @@ std::vector<std::string> keys_written_by(const v1::Command& command) {
   for (const auto& one : command.remove_versions().all())
     keys.push_back(one.key());
   if (keys.empty()) keys.emplace_back(subject_of(command).key);
+  if (const auto& source = command.put_object().source(); source.removes())
+    keys.push_back(source.key());
   return keys;
 }
 

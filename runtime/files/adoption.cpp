@@ -12,12 +12,14 @@ task<Reply> borrow(cluster_client& cluster, const v1::Item& lender, Command& ext
   auto reply = co_await call(cluster, lender.bucket_id(), extension);
   if (reply.error() != OK) co_return reply;
   extension.set_inode(reply.inode().number());
-  if (extension.data().empty()) co_return reply;
-  LoanCommand lending;
+  std::map<std::string, LoanCommand> by_lender;
   for (const auto& one : extension.data())
-    *lending.add_loans() = loan_of(lender, one.pages(), one.id());
+    *by_lender[one.lender().SerializeAsString()].add_loans() =
+        loan_of(one.lender(), one.pages(), one.id());
   extension.clear_data();
-  reply = co_await call(cluster, lender.bucket_id(), lender.key(), lending);
+  for (const auto& [name, lending] : by_lender)
+    if (reply.error() == OK)
+      reply = co_await call(cluster, lender.bucket_id(), lending.loans(0).key(), lending);
   co_return reply;
 }
 
@@ -35,6 +37,7 @@ void add_lent_runs(std::vector<NewSegment>& to, const v1::Layout& pages, Cipher 
   for (const auto& run : pages.runs()) {
     auto& segment = to.emplace_back();
     *segment.mutable_pages()->add_runs() = run;
+    if (pages.has_loan()) *segment.mutable_lender() = pages.loan().lender();
     if (cipher.content_key() != 0) *segment.mutable_cipher() = cipher;
     cipher.set_offset(cipher.offset() + run.length());
   }
@@ -55,7 +58,7 @@ task<Reply> adopt(cluster_client& cluster, const v1::Item& lender,
          ++run) {
       auto& segment = *draft.add_data() = *run;
       segment.set_id(random_number(cluster) | paged_bit);
-      *segment.mutable_lender() = lender;
+      if (!segment.has_lender()) *segment.mutable_lender() = lender;
       segment.set_storage_class(put.put_object().record().storage_class());
       bytes += run->pages().runs(0).length();
     }

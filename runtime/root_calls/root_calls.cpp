@@ -58,32 +58,46 @@ private:
   std::atomic<bool> has_ended_ = false;
 };
 
-http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecord& key,
-                             const std::string& region, const origin& from) {
-  const auto is_iam = order.action() == AccountOrder::IAM;
-  http::request made{.method = is_iam                                        ? "POST"
-                               : order.action() == AccountOrder::HEAD_BUCKET ? "HEAD"
-                               : order.action() == AccountOrder::PUT_BUCKET  ? "PUT"
-                                                                             : "DELETE",
-                     .target = is_iam ? "/" : "/" + order.bucket(),
-                     .headers = {},
-                     .content_length = order.form().size(),
-                     .peer = from.peer,
-                     .secure = true,  // it crosses no network
-                     .id = from.request_id,
-                     .on_behalf_of = from.caller};
-  if (!order.setting().empty())
-    made.target += "?" + plain_text::percent_encoded(order.setting()) + "=";
-  std::vector<std::string> lines{
-      "x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(order.form())),
-      "content-length: " + std::to_string(order.form().size())};
-  if (is_iam) lines.emplace_back("content-type: application/x-www-form-urlencoded");
+request request_for(const AccountOrder& order) {
+  if (order.action() == AccountOrder::IAM)
+    return {"POST", "/", order.form(), "iam", {"content-type: application/x-www-form-urlencoded"}};
+  static const std::map<AccountOrder::Action, std::string> methods{
+      {AccountOrder::HEAD_BUCKET, "HEAD"},
+      {AccountOrder::DELETE_BUCKET, "DELETE"},
+      {AccountOrder::PUT_BUCKET, "PUT"},
+      {AccountOrder::GET_BUCKET, "GET"},
+      {AccountOrder::POST_BUCKET, "POST"}};
+  request made{methods.at(order.action()), "/" + order.bucket(), order.form()};
+  std::map<std::string, std::string> query(order.query().begin(), order.query().end());
+  if (!order.setting().empty()) query[order.setting()];
+  for (const auto& [name, value] : query)
+    made.target += (made.target.contains('?') ? "&" : "?") + plain_text::percent_encoded(name) +
+                   "=" + plain_text::percent_encoded(value);
   // An import must not lose a rule because its target is down at that moment.
   if (order.setting() == "notification")
-    lines.emplace_back("x-amz-skip-destination-validation: true");
-  const http::signer root{key.access_key(), key.secret(), region, is_iam ? "iam" : "s3"};
+    made.headers.emplace_back("x-amz-skip-destination-validation: true");
+  return made;
+}
+
+http::request signed_head(const request& call, const signing_keys& keys, const std::string& region,
+                          const origin& from) {
+  http::request made{.method = call.method,
+                     .target = call.target,
+                     .headers = {},
+                     .content_length = call.body.size(),
+                     .peer = from.peer,
+                     .secure = from.secure,
+                     .id = from.request_id,
+                     .endpoint = from.endpoint,
+                     .on_behalf_of = from.caller,
+                     .hides_client = from.hides_client};
+  auto lines = call.headers;
+  lines.push_back("x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(call.body)));
+  lines.push_back("content-length: " + std::to_string(call.body.size()));
+  if (!keys.token.empty()) lines.push_back("x-amz-security-token: " + keys.token);
+  const http::signer caller{keys.access_key, keys.secret, region, call.service};
   http::add_signature(
-      {.method = made.method, .url = "http://localhost" + made.target, .signed_by = &root},
+      {.method = made.method, .url = "http://localhost" + made.target, .signed_by = &caller},
       from.now_ms / 1000, lines);
   for (const auto& line : lines)
     made.headers.push_back({line.substr(0, line.find(':')), line.substr(line.find(':') + 2)});
@@ -127,9 +141,15 @@ coro::task<AccountReport> send(jobs::context& work, gateway through, AccountOrde
                                origin from) {
   const auto account = co_await account_named(work, order.tenant());
   const auto key = co_await root_key_of(work, account, through.secrets);
-  const auto head = signed_request(order, key, through.region, from);
+  co_return co_await send_as(work, through, {key.access_key(), key.secret()}, request_for(order),
+                             from);
+}
+
+coro::task<AccountReport> send_as(jobs::context& work, gateway through, signing_keys keys,
+                                  request call, origin from) {
+  const auto head = signed_head(call, keys, through.region, from);
   auto sending = work.outside<AccountReport>([&](std::function<void(AccountReport)> done) {
-    through.entry(std::make_shared<root_exchange>(head, order.form(), std::move(done)));
+    through.entry(std::make_shared<root_exchange>(head, call.body, std::move(done)));
   });
   auto report = co_await sending;
   co_return report;

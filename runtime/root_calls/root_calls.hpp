@@ -18,6 +18,21 @@ struct gateway {
 struct origin {
   std::string caller, peer, request_id;
   std::int64_t now_ms = 0;
+  bool secure = true;  ///< the request itself crosses no network
+  bool hides_client = false;
+  std::string endpoint{};
+};
+
+struct signing_keys {
+  std::string access_key, secret, token{};
+};
+
+struct request {
+  std::string method;
+  std::string target;  ///< its query is sorted and encoded
+  std::string body{};
+  std::string service = "s3";
+  std::vector<std::string> headers{};  ///< "name: value"
 };
 
 /// `tenant` is a name or an account id. It is empty for the default account.
@@ -26,5 +41,9 @@ coro::task<std::string> account_named(jobs::context& work, std::string tenant);
 /// The report has a refusal if the request got no whole response.
 coro::task<tenants::AccountReport> send(jobs::context& work, gateway through,
                                         tenants::AccountOrder order, origin from);
+
+/// The same for any request with other keys.
+coro::task<tenants::AccountReport> send_as(jobs::context& work, gateway through, signing_keys keys,
+                                           request call, origin from);
 
 }  // namespace dunlin::root_calls

@@ -157,6 +157,16 @@ TEST(Coding, AConvertedBucketGivesItsBorrowedPagesBack) {
   // Several files lie in one shard, and each has a lender of its own.
   for (auto i = 0; i < 40; ++i)
     world.put(fmt::format("key-{}", i), 20'000);
+  // These borrow their pages already, and one lender is gone.
+  for (const auto& [from, to] :
+       {std::pair("key-0", "copy"), {"copy", "second"}, {"key-1", "third"}}) {
+    ASSERT_EQ(
+        world.s3("PUT", to, "", "", {{"x-amz-copy-source", std::string("data/") + from}}).status,
+        200);
+    world.written[to] = world.written.at(from);
+  }
+  world.s3("DELETE", "key-0");
+  world.written.erase("key-0");
   world.order(four_and_two());
   files::BucketOrder order;
   order.set_action(files::BucketOrder::CONVERT);

@@ -20,7 +20,8 @@ const std::map<std::string, partition_id> partition_of_job{
     {"check_damage", 0},     {"scrub", 0},        {"clean_files", 1},      {"deliver_usage", 1},
     {"end_transactions", 1}, {"expire", 1},       {"measure_space", 1},    {"reclaim", 1},
     {"recode", 1},           {"replicate", 1},    {"resume_deletions", 0}, {"export_sizes", 1},
-    {"share_quotas", 1},     {"seal_secrets", 0}, {"keep_snapshots", 1},   {"collect_garbage", 1},
+    {"walk_buckets", 0},     {"share_quotas", 1}, {"seal_secrets", 0},     {"keep_snapshots", 1},
+    {"collect_garbage", 1},
 };
 
 /// Each partition has one replica, and the root partition is not on the node of partition 1.

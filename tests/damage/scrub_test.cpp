@@ -90,6 +90,23 @@ TEST(Scrub, AFailedReadListsItsObjectAtOnce) {
   EXPECT_EQ(world.listed(), lost);
 }
 
+TEST(Scrub, ALostSharedPageNamesEveryObjectThatNeedsIt) {
+  scrub_world world;
+  const auto send = [&](const char* key, const char* query, const http::header& source) {
+    const auto reply =
+        world.cluster.call(world.cluster.access_nodes().front(), "PUT", key, query, "", {source});
+    EXPECT_EQ(reply.status, 200) << reply.body;
+  };
+  const auto lost = world.put_and_lose("copied", "first");
+  send("/copied/second", "", {"x-amz-copy-source", "copied/first"});
+  EXPECT_EQ(world.get(lost).status, 500);
+  world.cluster.time().run_for(15s);
+  EXPECT_THAT(world.listed(), ElementsAre("copied/first", "copied/second"));
+  send("/copied/third", "renameObject=", {"x-amz-rename-source", "second"});
+  world.cluster.time().run_for(15s);
+  EXPECT_THAT(world.listed(), ElementsAre("copied/first", "copied/third"));
+}
+
 TEST(Scrub, ASilentNodeIsNoLossAndIsAskedAgain) {
   scrub_world world;
   world.put("copied", "whole", 100'000);

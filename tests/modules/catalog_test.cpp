@@ -19,6 +19,7 @@
 #include "messages/set_id.hpp"
 #include "messages/tenants/file_limits.hpp"
 #include "messages/tenants/ledgers.hpp"
+#include "messages/walks/protocol.hpp"
 #include "tests/modules/fixture.hpp"
 
 namespace dunlin::modules_test {
@@ -175,6 +176,12 @@ v1::Layout fill(guest_cluster& cluster) {
   for (const std::string key : {"a", "z"}) {
     for (const auto& body : {page_text, page_text, std::string("small")})
       send("PUT", "/work/" + key, "", body);
+    send("PUT", "/work/" + key + "-lender", "", page_text);
+    EXPECT_EQ(cluster
+                  .call("n1", "PUT", "/work/" + key + "-copy", "", "",
+                        {{"x-amz-copy-source", "work/" + key + "-lender"}})
+                  .status,
+              200);
     const auto begun = send("POST", "/work/" + key, "uploads=");
     send("PUT", "/work/" + key,
          "partNumber=1&uploadId=" + begun.substr(begun.find("<UploadId>") + 10, 32), page_text);
@@ -220,6 +227,7 @@ v1::Layout fill(guest_cluster& cluster) {
   backup_job::Command schedule;
   schedule.mutable_request();
   EXPECT_EQ(cluster.run(0, backup_job::protocol.command("", "", schedule))->status(), status::OK);
+  EXPECT_EQ(cluster.run(0, walks::changing(walks::Command::START, {}))->status(), status::OK);
   audit::AuditCommand used;
   used.add_uses()->set_access_key("KEY");
   used.mutable_uses(0)->set_time_ms(cluster.wall_ms());

@@ -21,7 +21,8 @@ class Live(unittest.TestCase):
         cluster = Cluster(nodes=4, roles='["database", "storage", "access", "queue", "balancer"]')
         self.addCleanup(cluster.close)
         cluster.up()
-        for name in "partitions_split_and_merge", "users_have_their_own_rights", "a_backup_is_restored", "attempts_rise_with_load":
+        for name in ("buckets_are_rewound_and_emptied", "partitions_split_and_merge", "users_have_their_own_rights", "a_backup_is_restored",
+                     "attempts_rise_with_load"):
             self.passes(cluster.file, f"operations/{name}")
         self.passes(cluster.file, "connections_are_actors")
         self.passes(cluster.file, "operations/nodes_come_and_go")

@@ -49,6 +49,11 @@ protected:
     std::map<std::string, std::vector<std::string>> found;
     for (const auto& one : world.records()) {
       if (member_of(one, "operation") == "ReadCopySource") continue;
+      // The deletions of an order have the id of its request.
+      if (const auto order = sent.find(member_of(one, "request_id"));
+          order != sent.end() && order->second.contains("EmptyBucket") &&
+          member_of(one, "operation") != "EmptyBucket")
+        continue;
       found[member_of(one, "request_id")].push_back(
           members_of(one, {"service", "operation", "status", "node"}));
       for (const auto& secret : {world.root().secret, world.alice.keys.secret,

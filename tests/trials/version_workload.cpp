@@ -82,14 +82,15 @@ void version_workload::act() {
     --open_;
     return;
   }
-  const auto choice = below(10);
+  const auto choice = below(12);
   if (ledger_.empty() || choice < 3) return put();
   if (choice == 3) return hide();
   // Mostly a recent one: what happens to the newest version of a key is what caches hear of.
   const auto age = below(below(2) == 0 ? ledger_.size() : std::min<std::size_t>(ledger_.size(), 3));
   auto& one = std::next(ledger_.rbegin(), static_cast<std::ptrdiff_t>(age))->second;
   if (choice < 6) return remove(one);
-  if (choice == 6 && !one.body.empty()) return restore(one);
+  if ((choice == 6 || choice == 10) && !one.body.empty()) return restore(one);
+  if (choice == 11 && !one.body.empty()) return rename(one);
   if (choice == 7) return tag(one);
   read(one);
 }
@@ -152,10 +153,21 @@ void version_workload::hide() {
 }
 
 void version_workload::restore(const version& old) {
-  send("PUT", old.path, "", "", {{"x-amz-copy-source", old.path + "?versionId=" + old.id}},
-       [this, &old, before = old.is](const answer& seen) {
+  const auto path = below(2) == 0 ? old.path : any_path();
+  send("PUT", path, "", "", {{"x-amz-copy-source", old.path + "?versionId=" + old.id}},
+       [this, &old, path, before = old.is](const answer& seen) {
          judge_read(old, before, seen, 200);
-         if (seen.status == 200) note({old.path, {}, old.body}, seen, 200);
+         if (seen.status == 200) note({path, {}, old.body}, seen, 200);
+       });
+}
+
+void version_workload::rename(const version& old) {
+  const version made{old.path == "/kept/a" ? "/kept/b" : "/kept/a", {}, old.body};
+  send("PUT", made.path, "renameObject=", "",
+       {{"x-amz-rename-source", old.path},
+        {"x-amz-rename-source-if-match", crypto::hex(crypto::md5::of(old.body))}},
+       [this, made](const answer& seen) {
+         if (seen.status != 404 && seen.status != 412) note(made, seen, 200);
        });
 }
 

@@ -52,6 +52,7 @@ private:
   void put();
   void hide();
   void restore(const version& old);
+  void rename(const version& old);
   void remove(version& one);
   void tag(const version& one);
   void read(const version& one);

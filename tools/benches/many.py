@@ -75,12 +75,12 @@ class Client:
 
 def fill(cluster, bucket, keys, seconds):
     """At least so many, each tenth with bytes. Answers the number of the last."""
-    script, first, stored = os.path.join(cluster.folder, "fill.lua"), 0, 0
+    first, stored = 0, 0
     while stored < keys:
-        with open(script, "w", encoding="utf-8") as out:
-            out.write(FILL.format(first=first, bucket=bucket))
-        said = subprocess.run(["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", "-s", script, cluster.endpoint],
-                              capture_output=True, text=True, check=True).stdout
+        with tempfile.NamedTemporaryFile("w", suffix=".lua") as script:
+            print(FILL.format(first=first, bucket=bucket), file=script, flush=True)
+            said = subprocess.run(["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", "-s", script.name, cluster.endpoint],
+                                  capture_output=True, text=True, check=True).stdout
         sent, refused = map(int, re.search(r"SENT (\d+) (\d+)", said).groups())
         if sent == refused:
             raise RuntimeError(f"all {sent} PUTs were refused")

@@ -7,6 +7,7 @@
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/rules_of_release.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/classes/policy.hpp"
 #include "runtime/observe/planted.hpp"
@@ -91,11 +92,12 @@ status::Status reserve(context& at, Reservation pages) {
   return status::OK;
 }
 
-status::Status apply_to_pages(module_writer& rows, const PageCommand& command, PageReply&) {
+status::Status apply_to_pages(module_writer& rows, const PageCommand& command, PageReply& reply) {
   auto& at = rows.partition();
   if (command.has_relayout())
     return relayout(at, command.relayout().from(), command.relayout().to());
   if (command.has_reserve()) return reserve(at, command.reserve());
+  reply.set_returned(end_shares(at, command.debts()));
   name_finder names;
   for (const auto& pages : command.settle()) {
     if (!is_here(at, pages)) continue;

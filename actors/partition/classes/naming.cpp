@@ -4,6 +4,7 @@
 #include "actors/partition/machine/key_codec.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/page_id.hpp"
 
@@ -72,12 +73,9 @@ bool is_wholly_named(const context& at, const Holding& held, std::size_t& rows) 
   add(queued_garbage(at, item));
   return std::ranges::all_of(runs, [&](const v1::PageRun& run) {
     if (is_covered(run)) return true;
-    if (!item.upload_id().empty()) return false;
-    v1::GetObject::Pages range;
-    range.set_replica_set(run.replica_set());
-    range.set_first(run.first_page());
-    range.set_last(*page_run::last_page(run));
-    add(noncurrent_pages(at, {item.bucket_id(), item.key()}, range));
+    add(shared_pages(at, item, run));
+    if (item.upload_id().empty())
+      add(noncurrent_pages(at, {item.bucket_id(), item.key()}, page_range_of(run)));
     return is_covered(run);
   });
 }

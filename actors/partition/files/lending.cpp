@@ -2,6 +2,7 @@
 #include "actors/partition/files/module.hpp"
 #include "actors/partition/files/piece.hpp"
 #include "actors/partition/machine/loans.hpp"
+#include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
 
 namespace dunlin::files {
@@ -18,10 +19,11 @@ void change_loans(machine::module_writer& stored, const LoanCommand& command, Re
   machine::row_changes added;
   for (const auto& one : command.loans()) {
     const auto suffix = machine::loan_suffix(item, one.run(), one.segment());
+    if (!page_run::last_page(one.run())) return reply.set_error(ERR_INVAL);
     const auto is_named = named.contains(one.run().first_page());
     if (command.step() == LoanCommand::RETURN)
       machine::end_loan(at, item.bucket_id(), item.key(), suffix, is_named);
-    else if (is_named)
+    else if (is_named || machine::is_lent(at, item, one.run()))
       added[{machine::loan_table, suffix}].emplace().set_payload(one.run().SerializeAsString());
     else
       return reply.set_error(ERR_STALE);

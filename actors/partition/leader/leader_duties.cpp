@@ -221,6 +221,7 @@ bool raise_release_if_due(self_pointer self) {
 /// Returns 0 for a command that every partition takes once its leader serves.
 static std::uint32_t release_of_command(const v1::Command& command) {
   if (without_envelope(command).revival().version().has_precondition()) return 23;
+  if (command.put_object().has_source() || command.put_part().has_source()) return 23;
   const auto needed = without_envelope(command).module().release();
   return needed > oldest_peer_release ? needed : 0;
 }

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/catalog.hpp"
 
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/shares.hpp"
 
 #include <algorithm>
 
@@ -46,16 +47,22 @@ std::vector<table_spec>& all_tables() {
     {table::policies,      "policies",      first, placed::in_root,     in_backups::yes, compared::yes, keeps_bucket::no,  pages_of::nothing, not_weighed, not_in_quota},
     {table::user_keys,     "user_keys",     first, placed::in_root,     in_backups::no,  compared::yes, keeps_bucket::no,  pages_of::nothing, not_weighed, not_in_quota},
     {table::bodies,        "bodies",        since_release{9}, placed::with_object, in_backups::no,  compared::no,  keeps_bucket::no,  pages_of::nothing, not_weighed, not_in_quota},
+    {share_table,          "shared_pages",  since_release{23}, placed::by_key,     in_backups::no,  compared::yes, keeps_bucket::no,  pages_of::nothing, not_weighed, not_in_quota},
   };
   // clang-format on
   return all;
 }
 
+transfer_step step_of_module(table id) {
+  constexpr std::uint32_t first_step_of_modules = 9;
+  return {first_step_of_modules + static_cast<std::uint32_t>(id) - table_count, id};
+}
+
 std::vector<transfer_step>& all_steps() {
   static std::vector<transfer_step> all{
-      {0, table::settings}, {1, table::seals},   {2, table::uploads},
-      {3, table::parts},    {4, table::objects}, {5, table::pages},
-      {6, table::fences},   {7, table::garbage}, {8, table::meta}};
+      {0, table::settings}, {1, table::seals},          {2, table::uploads}, {3, table::parts},
+      {4, table::objects},  {5, table::pages},          {6, table::fences},  {7, table::garbage},
+      {8, table::meta},     step_of_module(share_table)};
   return all;
 }
 
@@ -93,11 +100,10 @@ bool is_saved(table id, bool root) {
 std::span<const transfer_step> transfer_steps() { return all_steps(); }
 
 void add_table(const table_spec& spec) {
-  constexpr std::uint32_t first_step_of_modules = 9;
   DUNLIN_ASSERT(spec.of_module() && spec.number() < tables_max && !find_table(spec.number()));
   if (spec.place == placed::by_key) {
     DUNLIN_ASSERT(spec.pages == pages_of::nothing || spec.pages == pages_of::row);
-    all_steps().push_back({first_step_of_modules + spec.number() - table_count, spec.id});
+    all_steps().push_back(step_of_module(spec.id));
     std::ranges::sort(all_steps(), {}, &transfer_step::number);
   } else {
     DUNLIN_ASSERT((spec.place == placed::in_root || spec.place == placed::locally) &&

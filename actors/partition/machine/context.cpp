@@ -72,7 +72,20 @@ void context::count_one_less(counted what, std::string_view name) {
   store.put(table::meta, row, keys::number(count(row) - 1));
 }
 
+static void add_garbage(context& at, const v1::Item& item, v1::GarbageRecord& row) {
+  row.set_tick(at.next_tick());
+  row.set_since_ms(at.state.leader_time_ms());
+  *row.mutable_item() = item;
+  at.put(table::garbage, keys::number(row.tick()), row);
+}
+
 void context::bury(const v1::Item& item, const v1::Layout& layout) {
+  v1::GarbageRecord row;
+  if (layout.has_loan() && !layout.runs().empty()) {
+    *row.mutable_debt() = layout;
+    (*row.mutable_layout()->add_runs() = layout.runs(0)).set_replica_set(classes::no_set);
+    return add_garbage(*this, item, row);
+  }
   // Other nodes free the pages of external stores, so each such run gets a row of its own.
   if (layout.runs_size() > 1 &&
       std::ranges::any_of(layout.runs(), classes::is_external, &v1::PageRun::replica_set)) {
@@ -83,16 +96,11 @@ void context::bury(const v1::Item& item, const v1::Layout& layout) {
     }
     return;
   }
-  v1::Layout dead;
+  auto& dead = *row.mutable_layout();
   for (const auto& run : layout.runs())
     if (!is_lent(*this, item, run) || planted(bug::lent_pages_freed)) *dead.add_runs() = run;
   if (dead.runs_size() == 0) return;
-  v1::GarbageRecord row;
-  row.set_tick(next_tick());
-  row.set_since_ms(state.leader_time_ms());
-  *row.mutable_item() = item;
-  *row.mutable_layout() = dead;
-  put(table::garbage, keys::number(row.tick()), row);
+  add_garbage(*this, item, row);
   const auto of_item = keys::item(item.bucket_id(), item.key(), item.upload_id());
   for (const auto& run : dead.runs())
     store.put(table::garbage_items,

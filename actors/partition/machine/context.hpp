@@ -107,6 +107,7 @@ struct context {
   void count_one_less(counted what, std::string_view name);
 
   /// Moves pages that nothing refers to any more to garbage (decision 18). Nothing for no pages.
+  /// Borrowed pages become a debt, and lent ones stay.
   void bury(const v1::Item& item, const v1::Layout& layout);
 
   template <class Record>

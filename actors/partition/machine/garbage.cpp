@@ -3,6 +3,7 @@
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/page_id.hpp"
 #include "messages/set_id.hpp"
@@ -84,18 +85,16 @@ std::vector<v1::Layout> referenced(const context& at, const v1::Item& item) {
   return layouts;
 }
 
-static bool of_noncurrent_version(const context& at, const v1::Item& item, const v1::PageRun& run) {
-  if (!item.upload_id().empty()) return false;
-  v1::GetObject::Pages range;
-  range.set_replica_set(run.replica_set());
-  range.set_first(run.first_page());
-  range.set_last(*page_run::last_page(run));
-  return noncurrent_pages(at, {item.bucket_id(), item.key()}, range).runs_size() > 0;
+/// Returns whether a copy or a noncurrent version needs a page of the run.
+static bool is_indexed(const context& at, const v1::Item& item, const v1::PageRun& run) {
+  return !shared_pages(at, item, run).runs().empty() ||
+         (item.upload_id().empty() &&
+          !noncurrent_pages(at, {item.bucket_id(), item.key()}, page_range_of(run)).runs().empty());
 }
 
 bool buried(const context& at, const v1::Item& item, const v1::Layout& layout) {
   return std::any_of(layout.runs().begin(), layout.runs().end(), [&](const v1::PageRun& run) {
-    return in_garbage(at, item_row(item), run) || of_noncurrent_version(at, item, run);
+    return in_garbage(at, item_row(item), run) || is_indexed(at, item, run);
   });
 }
 
@@ -125,6 +124,8 @@ void take_fence(context& at, const std::string& row, v1::FenceRecord record) {
 }
 
 void take_garbage(context& at, const v1::GarbageRecord& record) {
+  // A debt may arrive twice, which does no harm.
+  if (record.has_debt()) return at.bury(record.item(), record.debt());
   const auto is_new = [&](const v1::PageRun& run) {
     return page_run::last_page(run) && !in_garbage(at, item_row(record.item()), run);
   };
@@ -189,7 +190,7 @@ v1::CommandReply apply(context& at, const v1::FencePages& command) {
     const bool named =
         std::any_of(layouts.begin(), layouts.end(),
                     [&](const v1::Layout& layout) { return page_run::overlap(layout, run); }) ||
-        of_noncurrent_version(at, command.item(), run);
+        is_indexed(at, command.item(), run);
     if (named) DUNLIN_REACHED("machine.named_since_sweeper_looked");
     const bool kept =
         in_garbage(at, of_item, run) || (named && !planted(bug::fence_trusts_look_up));
@@ -235,7 +236,7 @@ std::function<bool(const v1::PageRun&)> naming_test(const context& at, const v1:
   return [&at, item, layouts = std::move(layouts)](const v1::PageRun& run) {
     return std::ranges::any_of(
                layouts, [&](const v1::Layout& one) { return page_run::overlap(one, run); }) ||
-           of_noncurrent_version(at, item, run) || in_garbage(at, item_row(item), run);
+           is_indexed(at, item, run) || in_garbage(at, item_row(item), run);
   };
 }
 

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/bucket_hash.hpp"
 #include "messages/subject.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -147,6 +148,20 @@ v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) 
   return item;
 }
 
+static std::uint64_t fingerprint_of(const v1::ObjectRecord& record) {
+  v1::ObjectRecord seen;
+  seen.set_size(record.size());
+  seen.set_etag(record.etag());
+  seen.set_storage_class(record.storage_class());
+  *seen.mutable_content_headers() = record.content_headers();
+  *seen.mutable_user_metadata() = record.user_metadata();
+  *seen.mutable_tags() = record.tags();
+  *seen.mutable_acl() = record.acl();
+  if (record.has_encryption())
+    seen.mutable_encryption()->mutable_kms()->set_key(record.encryption().kms().key());
+  return bucket_hash(seen.SerializeAsString());
+}
+
 static std::string first_object(const context& at, const v1::ListObjects& query) {
   const object_name after{query.bucket_id(), std::max(query.after(), query.resume_after())};
   if (after.key.empty()) return keys::bucket(after.bucket_id);
@@ -190,6 +205,7 @@ status::Status list_objects(const context& at, const v1::PartitionQuery& whole,
     const auto record = context::parse<v1::ObjectRecord>(value);
     auto& item = *reply.add_objects() = listed(tail.key, record);
     if (query.versions() && record.version() == 0) item.set_place(place_of(record));
+    if (query.with_fingerprints()) item.set_fingerprint(fingerprint_of(record));
     if (query.with_tags()) *item.mutable_tags() = record.tags();
     reply.set_next_after(tail.key);
   });

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/loans.hpp"
 
 #include "actors/partition/machine/module_rows.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/subject.hpp"
 
@@ -30,14 +31,15 @@ std::string loan_suffix(const v1::Item& item, const v1::PageRun& run, std::uint6
 v1::Layout lent_pages(const context& at, const v1::Item& item) { return loans_under(at, item, ""); }
 
 bool is_lent(const context& at, const v1::Item& item, const v1::PageRun& run) {
-  return !loans_under(at, item, run.first_page()).runs().empty();
+  return !loans_under(at, item, run.first_page()).runs().empty() ||
+         !shared_pages(at, item, run).runs().empty();
 }
 
 std::set<std::string> own_runs(const context& at, const v1::Item& item) {
   std::set<std::string> all;
   for (const auto& layout : referenced(at, item))
     for (const auto& run : layout.runs())
-      all.insert(run.first_page());
+      if (!layout.has_loan()) all.insert(run.first_page());
   return all;
 }
 

@@ -18,6 +18,7 @@ inline constexpr table reservation_table{31};
 std::string loan_suffix(const v1::Item& item, const v1::PageRun& run, std::uint64_t borrower);
 
 v1::Layout lent_pages(const context& at, const v1::Item& item);
+/// Also counts the loans to copies (shares.hpp).
 bool is_lent(const context& at, const v1::Item& item, const v1::PageRun& run);
 
 /// Returns the layouts that the item's own rows refer to. It is defined in garbage.cpp.

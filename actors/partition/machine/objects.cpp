@@ -1,9 +1,11 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/copies.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -59,7 +61,7 @@ static bool same_pages(const v1::Layout& a, const v1::Layout& b) {
 v1::CommandReply apply(context& at, v1::PutObject& command) {
   const auto& [bucket_id, key] = std::tie(command.bucket_id(), command.key());
   if (const auto code = at.owns(bucket_id, key); code != status::OK) return reply(code);
-  if (!well_formed(command.record())) return reply(status::INVALID);
+  if (!command.source().borrows() && !well_formed(command.record())) return reply(status::INVALID);
   if (at.sealed(bucket_id) && !planted(bug::seal_ignored)) {
     DUNLIN_REACHED("machine.sealed_put_refused");
     return reply(status::SEALED);
@@ -75,23 +77,27 @@ v1::CommandReply apply(context& at, v1::PutObject& command) {
     DUNLIN_REACHED("machine.fenced_put_refused");
     return reply(status::FENCED, at.state.tick());
   }
-  // Pages are never shared between objects (decision 19), so equal pages are this very write again.
+  // Only a loan shares pages (decision 19), so equal pages are this very write again.
   if (current && same_pages(current->record.layout(), command.record().layout()))
     return reply_with(current->record);
   if (command.precondition().unless_buried() &&
       buried(at, item_of(bucket_id, key), command.record().layout()))
     return reply(status::FENCED, at.state.tick());
-  if (!version_fits(at, {bucket_id, key}, command.record().size()))
+  const notifier notes(at, bucket_id, rules);
+  object_copy copy(at, command, rules, notes);
+  if (auto refused = copy.refusal(at, newest)) return *refused;
+  if (!copy.is_a_move() && !version_fits(at, {bucket_id, key}, command.record().size()))
     return reply(status::OVER_QUOTA);
   if (lacks_time_for_lock(at, rules.lock(), command.record())) return reply(status::TIME_IN_DOUBT);
-  const notifier notes(at, bucket_id, rules);
   if (auto refused = notes.refusal(notes.creation(), key)) return *refused;
   if (command.precondition().unless_buried() &&
       !use_plan(at, item_of(bucket_id, key), command.record().layout()))
     return reply(status::FENCED, at.state.tick());
+  copy.borrow_pages(at, *command.mutable_record());
   auto done =
       add_version(at, {bucket_id, key}, std::move(*command.mutable_record()), newest, rules);
   notes.report(at, notes.creation(), key, done.object());
+  copy.remove_source(at, done);
   return done;
 }
 
@@ -101,6 +107,8 @@ status::Status answer(const context& at, const v1::GetObject& query, v1::QueryRe
   if (query.has_pages()) {
     *reply.mutable_noncurrent_pages() = noncurrent_pages(at, name, query.pages());
     reply.mutable_noncurrent_pages()->MergeFrom(lent_pages(at, item_of(name.bucket_id, name.key)));
+    reply.mutable_noncurrent_pages()->MergeFrom(
+        shared_pages(at, item_of(name.bucket_id, name.key), query.pages()));
     // A change of class leaves so much garbage that it would look like lost metadata.
     reply.mutable_noncurrent_pages()->MergeFrom(
         queued_garbage(at, item_of(name.bucket_id, name.key)));

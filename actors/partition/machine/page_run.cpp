@@ -32,7 +32,7 @@ static bool apart(const v1::Layout& layout) {
 }
 
 bool fits(const v1::Layout& layout, std::uint64_t size) {
-  if (layout.runs_size() > runs_max || size > layout_bytes_max) return false;
+  if (layout.has_loan() || layout.runs_size() > runs_max || size > layout_bytes_max) return false;
   std::uint64_t rest = size;
   for (const auto& run : layout.runs()) {
     if (!last_page(run) || run.length() > rest) return false;

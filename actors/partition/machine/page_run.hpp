@@ -20,7 +20,7 @@ std::uint64_t pages(const v1::PageRun& run);
 std::optional<std::string> last_page(const v1::PageRun& run);
 
 /// Whether the runs are well formed, few enough, apart from each other and hold `size` bytes in
-/// all.
+/// all. Only the partition itself makes loans, so a layout with one never fits.
 bool fits(const v1::Layout& layout, std::uint64_t size);
 
 /// Of two well-formed runs.

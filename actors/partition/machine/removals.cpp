@@ -20,9 +20,8 @@ static v1::Removal removal(status::Status code, bool marker = false, std::uint64
   return made;
 }
 
-/// Its precondition holds.
-static v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
-                              const notifier& notes) {
+v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
+                       const notifier& notes) {
   const auto newest = find_newest(at, name);
   if (rules.versioning() == v1::BucketRules::NEVER) {
     if (!newest) return removal(status::OK);

@@ -43,13 +43,13 @@ struct attaching {
 }  // namespace
 
 static void attach_object(const attaching& to, const v1::Command& command) {
-  if (command.has_put_object())
-    to.object(command.put_object().bucket_id(), command.put_object().key());
-  if (!command.has_complete_upload()) return;
-  const auto& done = command.complete_upload();
-  to.object(done.bucket_id(), done.key());
-  if (to.reply.has_object())
-    lay_out_parts(to.at, done.bucket_id(), done.key(), *to.reply.mutable_object());
+  const auto attach = [&](const auto& done) {
+    to.object(done.bucket_id(), done.key());
+    if (to.reply.has_object())
+      lay_out_parts(to.at, done.bucket_id(), done.key(), *to.reply.mutable_object());
+  };
+  if (command.has_put_object()) attach(command.put_object());
+  if (command.has_complete_upload()) attach(command.complete_upload());
 }
 
 static void attach_piece(const attaching& to, const v1::Command& command) {

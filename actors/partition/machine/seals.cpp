@@ -4,6 +4,7 @@
 #include "actors/partition/machine/event_rows.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -62,7 +63,7 @@ static bool erase_module_rows(context& at, const std::string& bucket_id) {
   std::vector<std::pair<table, std::string>> rows;
   for (const auto& spec : catalog())
     if (spec.of_module() && spec.place == placed::by_key && spec.id != reservation_table &&
-        spec.id != event_table)
+        spec.id != event_table && spec.id != share_table)
       each_own(at, spec.id, bucket_id, [&](std::string_view row) {
         rows.emplace_back(spec.id, row);
         return rows.size() < part_rows_per_command;

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -68,15 +69,19 @@ v1::CommandReply apply(context& at, const v1::CreateUpload& command) {
   return reply(status::OK, record.tick());
 }
 
-static bool well_formed(const v1::PartRecord& part) {
+static bool well_formed(const v1::PartRecord& part, bool borrows) {
   return part.number() >= 1 && part.number() <= part_number_max && !part.etag().empty() &&
-         page_run::fits(part.layout(), part.size()) && small_enough(part);
+         page_run::fits(part.layout(), borrows ? 0 : part.size()) && small_enough(part);
 }
 
 v1::CommandReply apply(context& at, const v1::PutPart& command) {
   if (const auto code = owns_upload(at, command); code != status::OK) return reply(code);
   auto part = command.record();
-  if (!well_formed(part)) return reply(status::INVALID);
+  if (!well_formed(part, command.has_source())) return reply(status::INVALID);
+  const auto lent = command.has_source() ? lendable_parts(at, command.bucket_id(), command.source())
+                                         : std::vector<v1::PartRecord>();
+  if (command.has_source() && (lent.size() != 1 || lent[0].size() != part.size()))
+    return reply(status::NO_SUCH_VERSION);
   const auto upload_row = row_of(command);
   if (!at.store.get(table::uploads, upload_row))
     return reply(status::NO_SUCH_UPLOAD, at.state.tick());
@@ -85,7 +90,7 @@ v1::CommandReply apply(context& at, const v1::PutPart& command) {
   const auto row = keys::part(upload_row, part.number());
   const auto old = at.get<v1::PartRecord>(table::parts, row);
   // The same pages under the same number are this very write again (decision 19).
-  if (old && part.size() > 0 &&
+  if (old && !part.layout().runs().empty() &&
       old->layout().SerializeAsString() == part.layout().SerializeAsString())
     return reply(status::OK, old->tick());
   const auto replaced = old ? usage_of(*old) : usage{};
@@ -95,6 +100,7 @@ v1::CommandReply apply(context& at, const v1::PutPart& command) {
     DUNLIN_REACHED("machine.part_replaced");
     at.bury(upload, old->layout());
   }
+  if (!lent.empty()) borrow(at, *part.mutable_layout() = lent[0].layout());
   part.set_tick(at.next_tick());
   part.set_modified_ms(at.stamp_ms());
   at.put(table::parts, row, part);
@@ -166,7 +172,10 @@ status::Status answer(const context& at, const v1::ListParts& query, v1::QueryRe
   }
   auto known = lent_pages(at, item);
   // Sweepers ask for full pages of parts. Readers ask for fewer, and need not pay for this.
-  if (query.items_max() >= items_max) known.MergeFrom(queued_garbage(at, item));
+  if (query.items_max() >= items_max) {
+    known.MergeFrom(queued_garbage(at, item));
+    known.MergeFrom(shared_pages_of_upload(at, item));
+  }
   if (!known.runs().empty()) *reply.mutable_noncurrent_pages() = std::move(known);
   if (!exists(at, query, reply)) return status::NO_SUCH_UPLOAD;
   const auto wanted = std::min(query.items_max(), items_max);

@@ -121,14 +121,25 @@ static std::string pages_row(object_name name, const v1::PageRun& run) {
   return pages_row(name, run.replica_set(), *page_run::last_page(run));
 }
 
+/// Borrowed pages have no rows here. Their lender may be another version of the same key.
 static void note_noncurrent(context& at, object_name name, const v1::ObjectRecord& record) {
+  if (record.layout().has_loan()) return;
   for (const auto& run : record.layout().runs())
     at.put(table::pages, pages_row(name, run), run);
 }
 
 static void forget_noncurrent(context& at, object_name name, const v1::ObjectRecord& record) {
+  if (record.layout().has_loan()) return;
   for (const auto& run : record.layout().runs())
     at.store.erase(table::pages, pages_row(name, run));
+}
+
+v1::GetObject::Pages page_range_of(const v1::PageRun& run) {
+  v1::GetObject::Pages range;
+  range.set_replica_set(run.replica_set());
+  range.set_first(run.first_page());
+  range.set_last(*page_run::last_page(run));
+  return range;
 }
 
 v1::Layout noncurrent_pages(const context& at, object_name name,

@@ -48,6 +48,11 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
 /// newer versions. ALREADY_EXISTS: the key has a version of that id.
 v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRecord record);
 
+class notifier;
+/// Hides the key, or removes its object if the bucket has no versions. It is in removals.cpp.
+v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
+                       const notifier& notes);
+
 /// For good. If it was the newest, the one before it is the key's object again.
 void drop_version(context& at, object_name name, const current_object& old);
 
@@ -59,6 +64,7 @@ std::optional<current_object> find_at(const context& at, object_name name, std::
 /// Gives a version other pages with the same bytes. The former ones become garbage.
 void replace_pages(context& at, object_name name, current_object version, const v1::Layout& pages);
 
+v1::GetObject::Pages page_range_of(const v1::PageRun& run);
 /// Runs that noncurrent versions of the key name and that may share pages with the range, in order.
 v1::Layout noncurrent_pages(const context& at, object_name name, const v1::GetObject::Pages& range);
 

@@ -51,6 +51,7 @@ std::int64_t oldest_in(const context& at, const std::string& bucket_id, std::str
 }
 
 void take_pages(Entry& entry, v1::Layout* released) {
+  if (released) released->clear_loan();
   entry.set_allocated_pages(released);
   for (const auto& run : entry.pages().runs())
     entry.set_length(entry.length() + run.length());

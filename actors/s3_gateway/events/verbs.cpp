@@ -54,7 +54,8 @@ task<void> put_notifications(context& c) {
 void note_cause(context& c) {
   auto& cause = c.world.cause.emplace();
   if (c.what->name == "PostObject") cause.set_operation(v1::Cause::POST);
-  if (c.what->name == "CopyObject") cause.set_operation(v1::Cause::COPY);
+  if (contains({"CopyObject", "RenameObject", "RewindObject"}, c.what->name))
+    cause.set_operation(v1::Cause::COPY);
   if (c.what->name == "DeleteObjectTagging") cause.set_operation(v1::Cause::DELETE_TAGS);
   cause.set_principal(c.anonymous() ? "Anonymous" : shown_user(c.user, c.bucket_account()));
   if (is_log_delivery(c.request())) cause.set_principal(std::string(audit::logging_service));

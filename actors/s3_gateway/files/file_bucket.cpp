@@ -283,7 +283,8 @@ void expect_possible_with_files(const context& c) {
   static const names lacking{"PutBucketVersioning", "PutObjectLockConfiguration",
                              "PutObjectRetention",  "PutObjectLegalHold",
                              "GetObjectPlace",      "PlanObject",
-                             "CommitObject"};
+                             "CommitObject",        "RenameObject",
+                             "RewindObject"};
   if (!files::is_file_bucket(c.bucket) || c.what->name == "DeleteBucket") return;
   if (contains(lacking, c.what->name)) throw not_with_files(c.what->name);
   const auto settings = files::settings_of(c.bucket);

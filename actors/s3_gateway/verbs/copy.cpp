@@ -1,9 +1,7 @@
-#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/conditions.hpp"
-#include "actors/s3_gateway/copy_source.hpp"
+#include "actors/s3_gateway/copying.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/object_write.hpp"
-#include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "messages/bucket_settings.hpp"
@@ -37,27 +35,8 @@ task<void> answer_copy(context& c, const copy_source& source, const v1::ObjectRe
   return answer_xml(c, xml.take(), std::move(headers));
 }
 
-task<void> take_tags(context& c, copy_source& source, v1::ObjectRecord& copy) {
-  *copy.mutable_tags() = source.record().tags();
-  if (copy.tags().empty()) co_return;
-  co_await source.expect_tags_readable();
-  std::vector<permission> wanted(1, permission_for("s3:PutObjectTagging", c.where));
-  wanted.front().facts = policy::facts_of_tags(copy.tags());
-  co_await expect_rights(c, std::move(wanted));
-}
-
-bool has_same_kms_key(const v1::Encryption::Kms& one, const v1::Encryption::Kms& other) {
-  return one.account() == other.account() && one.key() == other.key() &&
-         one.version() == other.version() && one.context() == other.context() &&
-         one.bucket_key() == other.bucket_key();
-}
-
 bool keeps_its_bytes(const context& c, const copy_source& source, const v1::ObjectRecord& copy) {
-  const auto& [before, after] = std::tie(source.record().encryption(), copy.encryption());
-  return source.record().storage_class() == copy.storage_class() &&
-         source.record().has_encryption() == copy.has_encryption() &&
-         before.sealed_by() == after.sealed_by() && has_same_kms_key(before.kms(), after.kms()) &&
-         !source.key().of_the_client() && !c.replaces_only_judged && !copy.has_retention() &&
+  return is_stored_alike(source, copy) && !c.replaces_only_judged && !copy.has_retention() &&
          copy.legal_hold() == v1::HOLD_UNSET &&
          !find_header(c.request(), "x-amz-checksum-algorithm") &&
          !find_setting(c.bucket, v1::BucketSetting::VERSIONS);
@@ -85,15 +64,10 @@ task<bool> copy_in_place(context& c, const copy_source& source, const v1::Object
   co_return true;
 }
 
-task<void> copy_bytes(context& c, copy_source& source, v1::ObjectRecord copy, data_key key,
-                      v1::Precondition wanted) {
-  if (const auto kind = checksum_named(header_text(c.request(), "x-amz-checksum-algorithm")))
-    source.digests.compute(*kind);
-  else if (source.record().has_checksum() &&
-           !(key.of_the_client() && source.record().checksum().algorithm() == default_checksum))
-    source.digests.compute(source.record().checksum().algorithm());
-  source.begin();
-  copy = co_await store_object(c, std::move(copy), std::move(key), std::move(wanted), source);
+task<void> make_copy(context& c, copy_source& source, v1::ObjectRecord copy, data_key key,
+                     v1::Precondition wanted) {
+  source.begin();  // The limit of the size also holds for a copy that shares its pages.
+  copy = co_await store_copy(c, source, std::move(copy), std::move(key), std::move(wanted));
   co_await answer_copy(c, source, copy);
 }
 
@@ -109,7 +83,7 @@ task<void> copy_onto_itself(context& c, copy_source& source, v1::ObjectRecord co
   try {
     bool done = false;
     if (keeps_its_bytes(c, source, copy)) done = co_await copy_in_place(c, source, copy, unchanged);
-    if (!done) co_await copy_bytes(c, source, std::move(copy), std::move(key), unchanged);
+    if (!done) co_await make_copy(c, source, std::move(copy), std::move(key), unchanged);
   } catch (const failure& why) {
     if (why.code == "PreconditionFailed") throw replaced_meanwhile();
     throw;
@@ -134,7 +108,7 @@ task<void> copy_object(context& c) {
   // With a version it is how people restore that.
   if (source.where().bucket != c.where.bucket || source.where().key != c.where.key ||
       source.where().find("versionId")) {
-    co_await copy_bytes(c, source, std::move(copy), std::move(key), std::move(wanted));
+    co_await make_copy(c, source, std::move(copy), std::move(key), std::move(wanted));
     co_return;
   }
   if (!new_metadata && !names_encryption(c.request()) &&
@@ -151,8 +125,7 @@ task<void> copy_part(context& c) {
   const auto upload_id = read_upload_id(c.where);
   copy_source source(c);
   co_await source.open();
-  source.begin();
-  auto part = co_await store_part(c, upload_id, number, source);
+  auto part = co_await store_copied_part(c, source, upload_id, number);
   xml_writer xml;
   xml.open_root("CopyPartResult");
   xml.text("LastModified", iso_time(c.world.now_ms()));

@@ -12,6 +12,8 @@ expect(partition_of "/grow/z" == new and partition_of "/grow/a" == old and new ~
 eventually("10s", "the size is exact", function() return bucket_size("grow").exact end)
 expect(bucket_size("grow").objects == 2, "the size has not followed the split")
 
+expect(folder_sizes("grow")[""].objects == 2 and inventory("grow")[2].key == "z", "a walk misses a piece")
+
 local victim = eventually("10s", "the new partition has a leader", function() return leader(new) end)
 crash(victim)
 eventually("15s", "it has another leader", function() return leader(new) end)

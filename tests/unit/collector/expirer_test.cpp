@@ -1,5 +1,5 @@
 // Lifecycle rules at work, on virtual time.
-#include "actors/collector/expiry_walk.hpp"
+#include "actors/collector/expiry_plan.hpp"
 #include "messages/release.hpp"
 #include "runtime/lifecycle/due.hpp"
 #include "tests/unit/collector/collector_fixture.hpp"
@@ -70,12 +70,16 @@ struct Expirer : Collector {
       all.push_back(one.key() + (one.delete_marker() ? "-" : one.etag()));
     return all;
   }
-  /// What a walk makes of its next page, on a node whose clock is so far ahead.
-  std::vector<v1::Command> judge_page(collector::expiry_walk& walk, std::int64_t ahead_ms = 0) {
+  /// What a node whose clock is so far ahead makes of all versions.
+  std::vector<v1::Command> judge_page(std::int64_t ahead_ms = 0) {
     v1::LifecycleRules rules;
     *rules.add_rules() = rule;
-    return walk.on_answer(rules, partitions.one->answer(walk.question().value()),
-                          partitions.now_ms + ahead_ms);
+    v1::PartitionQuery query;
+    query.mutable_list_objects()->set_bucket_id(bucket);
+    query.mutable_list_objects()->set_items_max(100);
+    query.mutable_list_objects()->set_versions(true);
+    return collector::expiry_plan(bucket).on_page(rules, partitions.one->answer(query),
+                                                  partitions.now_ms + ahead_ms);
   }
 
   v1::LifecycleRule rule;
@@ -175,8 +179,7 @@ TEST_F(Expirer, WhatIsWrittenBetweenLookAndRemovalStays) {
   write("b", "1");
   partitions.now_ms += 3 * lifecycle::day_ms;
   write("c", "1");
-  collector::expiry_walk walk(bucket, 100);
-  const auto commands = judge_page(walk);
+  const auto commands = judge_page();
   ASSERT_EQ(commands.size(), 1u);
   write("a", "1");
   partitions.run(enveloped(commands[0]));
@@ -184,11 +187,11 @@ TEST_F(Expirer, WhatIsWrittenBetweenLookAndRemovalStays) {
 }
 
 TEST_F(Expirer, APageGoesInSmallEntriesWithPausesBetweenThem) {
-  options.expiry_items = 100;
+  options.expiry_items = 1000;
   options.expiry_pause = 1s;
   rule.set_date_ms(0);
   put_rule();
-  for (int i = 0; i < 40; ++i)
+  for (int i = 0; i < 300; ++i)
     write(std::to_string(i));
   subject = spawn_expirer(host.system, options);
   std::set<std::size_t> left;
@@ -197,18 +200,26 @@ TEST_F(Expirer, APageGoesInSmallEntriesWithPausesBetweenThem) {
     pass(500ms);
     left.insert(versions().size());
   }
-  left.erase(40);
-  EXPECT_EQ(left, (std::set<std::size_t>{0, 8, 24}));
+  left.erase(300);
+  EXPECT_EQ(left, (std::set<std::size_t>{0, 44, 172}));
+}
+
+TEST_F(Expirer, TenThousandKeysNeedAtMost120Entries) {
+  options.expiry_items = collector_options().expiry_items;
+  rule.set_date_ms(0);
+  put_rule();
+  for (int i = 0; i < 10'000; ++i)
+    write(std::to_string(i));
+  subject = spawn_expirer(host.system, options);
+  pass(4 * options.sweep_interval);
+  EXPECT_TRUE(versions().empty());
+  EXPECT_LE(partitions.commands["remove_versions"] + partitions.commands["forget_garbage"], 120);
 }
 
 TEST_F(Expirer, OneClockThatIsAheadEndsNothing) {
   rule.set_days(1);
   write("a");
-  collector::expiry_walk walk(bucket, 100);
-  while (walk.question())
-    for (const auto& command : judge_page(walk, 400 * lifecycle::day_ms))
-      partitions.run(enveloped(command));
-  EXPECT_EQ(versions(), texts{"a0"});
+  EXPECT_TRUE(judge_page(400 * lifecycle::day_ms).empty());
 }
 
 TEST_F(Expirer, TheSweeperKeepsThePagesOfEveryVersion) {

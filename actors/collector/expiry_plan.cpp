@@ -1,9 +1,10 @@
-#include "actors/collector/expiry_walk.hpp"
+#include "actors/collector/expiry_plan.hpp"
 
 #include "messages/clock_jump.hpp"
 
 #include "actors/collector/collector_plan.hpp"
 #include "messages/bucket_hash.hpp"
+#include "messages/walks/protocol.hpp"
 #include "runtime/lifecycle/due.hpp"
 
 #include <algorithm>
@@ -14,11 +15,9 @@ namespace dunlin::collector {
 using removal = v1::RemoveVersions::One;
 
 static constexpr std::int64_t stillness_ms_max = 60'000;
-/// Of one entry of the log: clients wait behind it, and a hundred tripled their p99.
-static constexpr int removals_at_once = 16;
 
-bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
-           std::int64_t hour) {
+bool is_walked_by(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
+                  std::int64_t hour) {
   const auto nodes = storage_nodes(map);
   if (nodes.empty()) return false;
   const auto turn = (bucket_hash(bucket_id) / 2 + static_cast<std::uint64_t>(hour)) % nodes.size();
@@ -49,28 +48,6 @@ void spare_keys(std::vector<v1::Command>& commands, const std::set<std::string>&
   });
 }
 
-std::optional<v1::PartitionQuery> expiry_walk::question() const {
-  if (stage_ == stage::through) return std::nullopt;
-  v1::PartitionQuery query;
-  if (stage_ == stage::uploads) {
-    auto& list = *query.mutable_list_uploads();
-    list.set_bucket_id(bucket_id_);
-    list.set_key_marker(upload_key_);
-    list.set_upload_id_marker(upload_id_);
-    list.set_items_max(page_items_);
-    return query;
-  }
-  auto& list = *query.mutable_list_objects();
-  list.set_bucket_id(bucket_id_);
-  list.set_items_max(page_items_);
-  list.set_versions(true);
-  list.set_with_tags(true);
-  if (!last_) return query;
-  list.set_after(last_->key());
-  list.mutable_after_version()->set_id(last_->version());
-  return query;
-}
-
 static bool has_come(const std::optional<lifecycle::due>& when, std::int64_t now_ms) {
   return when && when->at_ms <= now_ms;
 }
@@ -81,7 +58,7 @@ static removal& add_removal(v1::RemoveVersions& to, const v1::ListedObject& one)
   return made;
 }
 
-void expiry_walk::end_key(v1::RemoveVersions& to) {
+void expiry_plan::end_key(v1::RemoveVersions& to) {
   noncurrent_ = 0;
   if (!marker_) return;
   auto& made = add_removal(to, *marker_);
@@ -91,7 +68,7 @@ void expiry_walk::end_key(v1::RemoveVersions& to) {
 }
 
 // This only renames the storage class. A recoder moves the bytes later.
-void expiry_walk::judge_transition(const v1::LifecycleRules& rules, const v1::ListedObject& one,
+void expiry_plan::judge_transition(const v1::LifecycleRules& rules, const v1::ListedObject& one,
                                    std::int64_t now_ms) {
   const auto to = lifecycle::transition_due(
       rules, {one.key(), one.size(), one.tags()}, one.storage_class(),
@@ -106,7 +83,7 @@ void expiry_walk::judge_transition(const v1::LifecycleRules& rules, const v1::Li
   change.set_storage_class(std::string(to));
 }
 
-void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject& one,
+void expiry_plan::judge(const v1::LifecycleRules& rules, const v1::ListedObject& one,
                         std::int64_t now_ms, v1::RemoveVersions& to) {
   // A page behind a null version that was replaced meanwhile begins with younger ones than that.
   const bool goes_on =
@@ -133,7 +110,7 @@ void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject&
   last_ = one;
 }
 
-std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rules,
+std::vector<v1::Command> expiry_plan::on_versions(const v1::LifecycleRules& rules,
                                                   const v1::QueryReply& listed,
                                                   std::int64_t now_ms) {
   v1::RemoveVersions remove;
@@ -141,13 +118,10 @@ std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rule
     one.set_modified_ms(age_start_ms(listed.accepted_jumps(), one.modified_ms()));
     judge(rules, one, now_ms, remove);
   }
-  if (!listed.truncated()) {
-    end_key(remove);
-    stage_ = stage::uploads;
-  }
+  if (!listed.truncated()) end_key(remove);
   std::vector<v1::Command> commands;
   for (int i = 0; i < remove.all_size(); ++i) {
-    if (i % removals_at_once == 0)
+    if (i % walks::removals_at_once == 0)
       commands.emplace_back().mutable_remove_versions()->set_bucket_id(bucket_id_);
     *commands.back().mutable_remove_versions()->add_all() = remove.all(i);
   }
@@ -156,7 +130,7 @@ std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rule
   return commands;
 }
 
-std::vector<v1::Command> expiry_walk::on_uploads(const v1::LifecycleRules& rules,
+std::vector<v1::Command> expiry_plan::on_uploads(const v1::LifecycleRules& rules,
                                                  const v1::QueryReply& listed,
                                                  std::int64_t now_ms) {
   std::vector<v1::Command> commands;
@@ -168,28 +142,20 @@ std::vector<v1::Command> expiry_walk::on_uploads(const v1::LifecycleRules& rules
     abort.set_key(one.key());
     abort.set_upload_id(one.record().upload_id());
   }
-  upload_key_ = listed.next_after();
-  upload_id_ = listed.next_upload_id();
-  if (!listed.truncated()) stage_ = stage::through;
   return commands;
 }
 
-std::vector<v1::Command> expiry_walk::on_answer(const v1::LifecycleRules& rules,
-                                                const v1::QueryReply& listed, std::int64_t now_ms) {
-  if (listed.status() != v1::CommandReply::OK) stage_ = stage::through;
-  if (stage_ == stage::through) return {};
-  // A partition's time moves with its log, in which nothing may have happened for days.
-  answered_by_ = listed.partition();
-  if (met_.insert(answered_by_).second &&
-      listed.leader_time_ms() + std::min(stillness_ms_max, day_ms_ / 8) < now_ms) {
-    v1::Command nothing;
-    nothing.mutable_forget_garbage();
-    return {std::move(nothing)};
-  }
+bool expiry_plan::needs_fresh_time(const v1::QueryReply& listed, std::int64_t now_ms) {
+  return met_.insert(listed.partition()).second &&
+         listed.leader_time_ms() + std::min(stillness_ms_max, day_ms_ / 8) < now_ms;
+}
+
+std::vector<v1::Command> expiry_plan::on_page(const v1::LifecycleRules& rules,
+                                              const v1::QueryReply& listed, std::int64_t now_ms) {
   // One clock that is a year ahead must delete nothing.
   now_ms = std::min(now_ms, listed.leader_time_ms());
-  return stage_ == stage::versions ? on_versions(rules, listed, now_ms)
-                                   : on_uploads(rules, listed, now_ms);
+  return listed.uploads().empty() ? on_versions(rules, listed, now_ms)
+                                  : on_uploads(rules, listed, now_ms);
 }
 
 }  // namespace dunlin::collector

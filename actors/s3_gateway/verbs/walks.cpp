@@ -1,0 +1,252 @@
+#include "actors/s3_gateway/verbs/walks.hpp"
+
+#include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/direct.hpp"
+#include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/version_id.hpp"
+#include "messages/bucket_settings.hpp"
+#include "messages/classes/policy.hpp"
+#include "messages/importing/imported.hpp"
+#include "messages/walks/protocol.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/files/calls.hpp"
+#include "runtime/policy/arn.hpp"
+#include "runtime/walks/bucket_walk.hpp"
+#include "runtime/walks/rewind_plan.hpp"
+
+namespace dunlin::s3 {
+
+namespace {
+
+constexpr int summed_pages_max = 20, inventory_pages_max = 2;
+constexpr std::size_t rows_max = 1000;
+constexpr std::uint64_t folder_depth_max = 64;
+
+bool has_versions(const context& c) {
+  return find_setting(c.bucket, v1::BucketSetting::VERSIONS) != nullptr;
+}
+
+/// All these requests show keys, as a listing would.
+task<std::string> listable_prefix(context& c) {
+  if (c.anonymous()) throw error("AccessDenied");
+  auto prefix = c.where.value("prefix");
+  if (prefix.size() > key_bytes_max) throw error("KeyTooLongError");
+  if (has_versions(c))
+    co_await expect_rights(c, {permission_for("s3:ListBucketVersions", c.where)});
+  co_return prefix;
+}
+
+/// Returns as much of the request's order as identifies it.
+task<walks::Order> named_order(context& c) {
+  walks::Order order;
+  order.set_bucket_id(c.bucket.id());
+  order.set_prefix(co_await listable_prefix(c));
+  if (c.where.find("dunlin-rewind")) order.mutable_rewind();
+  co_return order;
+}
+
+task<walks::Rewind> rewind_in(context& c, const std::string& prefix) {
+  if (files::is_file_bucket(c.bucket))
+    throw error("NotImplemented", "A file bucket has no versions. Copy from one of its snapshots.");
+  const auto rules = co_await rules_of_bucket(c);
+  if (rules.versioning() != v1::BucketRules::ENABLED)
+    throw error("InvalidBucketState",
+                rules.versioning() == v1::BucketRules::NEVER
+                    ? "The bucket has no versions, so nothing reaches back to that time. Restore "
+                      "it from a backup, or from the cluster's history."
+                    : "Enable versioning again, so that the rewind can be undone.");
+  const auto to = parse_number(c.where.value("to"), c.world.now_ms());
+  if (!to || *to == 0)
+    throw invalid_argument("to", c.where.value("to"),
+                           "Give a time in the past, in milliseconds since 1970.");
+  walks::Rewind made;
+  made.set_to_ms(static_cast<std::int64_t>(*to));
+  if (made.to_ms() < c.bucket.created_ms() && !importing::is_imported(c.bucket))
+    throw invalid_argument(
+        "to", c.where.value("to"),
+        "The bucket was created later, at " + plain_text::iso_time(c.bucket.created_ms()) + ".");
+  const auto age = std::chrono::milliseconds(c.world.now_ms() - made.to_ms());
+  if (const auto all = setting_of<v1::LifecycleRules>(c.bucket, v1::BucketSetting::LIFECYCLE))
+    made.set_may_have_expired(
+        walks::expires_versions(*all, prefix, age / c.world.options().lifecycle_day));
+  co_return made;
+}
+
+task<void> answer_progress(context& c, const walks::Order& named) {
+  const auto reply = co_await ask(c, to_root(), walks::finding(named));
+  walks::Reply found;
+  if (!found.ParseFromString(reply.payload()) || found.orders().empty())
+    throw failure{404, "NoSuchOrder", "There was no recent order for this prefix.", {}, {}};
+  const auto& now = found.orders(0).progress();
+  boost::json::array left;
+  for (const auto& one : now.first_left())
+    left.emplace_back(boost::json::object{
+        {"key", one.key()}, {"version", one.version()}, {"reason", one.reason()}});
+  co_await answer_json(c, {{"state", walks::Progress::State_Name(now.state())},
+                           {"failure", now.failure()},
+                           {"begun_ms", found.orders(0).begun_ms()},
+                           {"restored", now.restored()},
+                           {"removed", now.removed()},
+                           {"bytes", now.bytes()},
+                           {"aborted_uploads", now.aborted_uploads()},
+                           {"left", now.left()},
+                           {"first_left", left}});
+}
+
+/// Each change is judged later. This only keeps readers from starting or cancelling orders.
+task<void> change_order(context& c, walks::Command::Action action) {
+  auto order = co_await named_order(c);
+  const auto* right =
+      has_versions(c) && !order.has_rewind() ? "s3:DeleteObjectVersion" : "s3:DeleteObject";
+  co_await expect_rights(c, {{right, policy::object_arn(c.where.bucket, order.prefix() + "*")}});
+  // Other requests ignore what they do not know. Here a mistyped prefix would select all keys.
+  for (const auto& [name, value] : c.where.parameters)
+    if (!contains(c.what->selectors, name) && !contains(c.what->parameters, name) &&
+        !lower(name).starts_with("x-"))
+      throw invalid_argument(name, value, "This request has no parameter " + name + ".");
+  if (order.has_rewind() && action == walks::Command::START)
+    *order.mutable_rewind() = co_await rewind_in(c, order.prefix());
+  order.set_bucket(c.bucket.name());
+  order.set_account(std::string(c.account()));
+  order.set_node(c.world.options().host_id);
+  auto& caller = *order.mutable_caller();
+  const auto& request = c.request();
+  caller.set_access_key(c.proof.access_key);
+  caller.set_token(c.proof.token);
+  caller.set_peer(request.peer);
+  caller.set_secure(request.secure);
+  caller.set_hides_client(request.hides_client);
+  caller.set_endpoint(request.endpoint);
+  caller.set_on_behalf_of(request.on_behalf_of);
+  caller.set_request_id(request.id);
+  const auto status = (co_await execute(c, to_root(), walks::changing(action, order))).status();
+  if (status == v1::CommandReply::AT_LIMIT)
+    throw throttled("Too many buckets are being emptied or rewound. Wait until one is done.");
+  if (status == v1::CommandReply::IN_USE)
+    throw error("InvalidBucketState", "A rewind to another time is running. Cancel that first.");
+  if (status != v1::CommandReply::NO_SUCH_KEY) expect_ok(status);
+  if (const auto& wake = c.world.options().wake_walks) wake();
+  co_await answer_progress(c, order);
+}
+
+/// Visits the next pages until `visit` returns false. Returns the token for the rest, if any.
+task<std::string> read_some(context& c, walks::walk_options options,
+                            std::function<bool(const v1::QueryReply&)> visit) {
+  options.with_uploads = false;
+  walks::Position position;
+  auto& piece = *position.add_pieces();
+  if (const auto token = crypto::from_hex(c.where.value("after"));
+      !token || !piece.ParseFromString(*token) || piece.stage() != walks::Piece::VERSIONS ||
+      !piece.from().empty() || piece.after().size() > key_bytes_max)
+    throw invalid_argument("after", "", "Give the `next` of the page before.");
+  const walks::source from{
+      .ask = [&](v1::PartitionQuery query) { return ask_bucket(c, std::move(query)); },
+      .file_client = [&] { return std::shared_ptr<services>(std::shared_ptr<void>(), &c.world); },
+      .sleep = [&](std::chrono::milliseconds span) { return c.world.pause(span); },
+      .now = [&] { return c.world.steady_time(); }};
+  walks::bucket_walk walk(from, c.bucket, std::move(options), position);
+  try {
+    co_await walk.run([&](walks::page& read) -> task<walks::after_page> {
+      if (!visit(read.listed)) walk.interrupt();
+      co_return walks::after_page::go_on;
+    });
+  } catch (const jobs::failure& met) {
+    throw error("ServiceUnavailable", "The bucket cannot be read: " + met.why + ".");
+  }
+  co_return walks::is_done(position) ? "" : crypto::hex(piece.SerializeAsString());
+}
+
+/// Returns the key up to the slash that ends its folder, at most `depth` levels below the prefix.
+std::string folder_of(const std::string& key, std::size_t end, std::uint64_t depth) {
+  for (; depth > 0 && key.find('/', end) != std::string::npos; --depth)
+    end = key.find('/', end) + 1;
+  return key.substr(0, end);
+}
+
+struct folder_sums {
+  std::uint64_t objects = 0, bytes = 0, old_versions = 0, old_bytes = 0, delete_markers = 0;
+
+  void add(const v1::ListedObject& one) {
+    ++(one.delete_marker() ? delete_markers : one.noncurrent() ? old_versions : objects);
+    (one.noncurrent() ? old_bytes : bytes) += one.size();
+  }
+};
+
+boost::json::object inventory_row(const v1::ListedObject& one) {
+  return {{"key", percent_encode(one.key(), true)},
+          {"version",
+           one.foreign_version().empty() ? show_version(one.version()) : one.foreign_version()},
+          {"state", one.delete_marker() ? "delete-marker"
+                    : one.noncurrent()  ? "old"
+                                        : "current"},
+          {"size", one.size()},
+          {"last_modified", plain_text::iso_time(one.modified_ms())},
+          {"modified_ms", one.modified_ms()},
+          {"etag", one.etag()},
+          {"storage_class", one.delete_marker() ? "" : classes::tier_text(one.storage_class())}};
+}
+
+}  // namespace
+
+task<void> start_order(context& c) { return change_order(c, walks::Command::START); }
+task<void> cancel_order(context& c) { return change_order(c, walks::Command::CANCEL); }
+
+task<void> get_order(context& c) {
+  const auto named = co_await named_order(c);
+  co_await answer_progress(c, named);
+}
+
+task<void> plan_rewind(context& c) {
+  const auto prefix = co_await listable_prefix(c);
+  const auto rewind = co_await rewind_in(c, prefix);
+  boost::json::array rows;
+  int pages = 0;
+  const walks::walk_options options{.prefix = prefix, .as_of_ms = rewind.to_ms()};
+  const auto next = co_await read_some(c, options, [&](const v1::QueryReply& listed) {
+    for (const auto& step : walks::rewind_steps(listed, rewind))
+      rows.emplace_back(
+          boost::json::object{{"key", percent_encode(step.newest->key(), true)},
+                              {"action", step.is_unknown ? "leave"
+                                         : step.former   ? "restore"
+                                                         : "remove"},
+                              {"size", (step.former ? step.former : step.newest)->size()}});
+    return ++pages < summed_pages_max && rows.size() < rows_max;
+  });
+  co_await answer_json(c, {{"rows", std::move(rows)}, {"next", next}});
+}
+
+task<void> get_folder_sizes(context& c) {
+  const auto depth =
+      c.where.find("depth") ? parse_number(c.where.value("depth"), folder_depth_max) : 1;
+  if (!depth) throw invalid_argument("depth", c.where.value("depth"), "Give a depth of 0 to 64.");
+  const walks::walk_options options{.prefix = co_await listable_prefix(c)};
+  std::map<std::string, folder_sums> folders;
+  int pages = 0;
+  const auto next = co_await read_some(c, options, [&](const v1::QueryReply& listed) {
+    for (const auto& one : listed.objects())
+      folders[folder_of(one.key(), options.prefix.size(), *depth)].add(one);
+    return ++pages < summed_pages_max && folders.size() < rows_max;
+  });
+  boost::json::array rows;
+  for (const auto& [name, one] : folders)
+    rows.emplace_back(boost::json::object{{"name", percent_encode(name, true)},
+                                          {"objects", one.objects},
+                                          {"bytes", one.bytes},
+                                          {"old_versions", one.old_versions},
+                                          {"old_bytes", one.old_bytes},
+                                          {"delete_markers", one.delete_markers}});
+  co_await answer_json(c, {{"rows", std::move(rows)}, {"next", next}});
+}
+
+task<void> get_inventory(context& c) {
+  const walks::walk_options options{.prefix = co_await listable_prefix(c)};
+  boost::json::array rows;
+  int pages = 0;
+  const auto next = co_await read_some(c, options, [&](const v1::QueryReply& listed) {
+    std::ranges::transform(listed.objects(), std::back_inserter(rows), inventory_row);
+    return ++pages < inventory_pages_max;
+  });
+  co_await answer_json(c, {{"rows", std::move(rows)}, {"next", next}});
+}
+
+}  // namespace dunlin::s3

@@ -1,0 +1,183 @@
+// Removes what a walk lists.
+#include "actors/s3_gateway/listing.hpp"
+#include "actors/s3_gateway/version_id.hpp"
+#include "actors/s3_gateway/xml.hpp"
+#include "actors/walk_manager/order_work.hpp"
+#include "messages/bucket_hash.hpp"
+#include "messages/bucket_settings.hpp"
+#include "runtime/files/calls.hpp"
+
+#include <span>
+
+namespace dunlin::walks {
+namespace {
+
+using row_list = std::vector<const v1::ListedObject*>;
+
+bool fits_into_xml(const std::string& key) {
+  return s3::valid_utf8(key) && plain_text::trimmed(key) == key && !key.contains("\xef\xbf") &&
+         std::ranges::none_of(key, [](unsigned char letter) { return letter < ' '; });
+}
+
+class emptier {
+public:
+  explicit emptier(order_work& at)
+      : at_(at),
+        order_(at.order),
+        has_versions_(find_setting(at.bucket, v1::BucketSetting::VERSIONS) != nullptr),
+        holds_files_(files::is_file_bucket(at.bucket)) {}
+
+  task<after_page> visit(page& read) {
+    outcome made;
+    for (const auto& one : read.listed.uploads())
+      co_await abort(one, read.pacing, made);
+    row_list old, current;
+    for (const auto& one : read.listed.objects())
+      (one.noncurrent() ? old : current).push_back(&one);
+    // The old versions go first, so that none of them becomes visible meanwhile.
+    co_await remove(old, read.pacing, made);
+    if (!read.ends_key && made.has_removed) co_return after_page::list_again;
+    for (const auto* one : current)
+      if (!read.ends_key || made.keys_left.contains(one->key()))
+        if (one->delete_marker()) leave(*one, "it hides a version that is left", made);
+    std::erase_if(current, [&](const auto* one) {
+      return one->delete_marker() && made.keys_left.contains(one->key());
+    });
+    if (!old.empty() && !current.empty()) co_await read.pacing.rest();
+    co_await remove(current, read.pacing, made);
+    at_.count_left(std::move(made.left));
+    order_.set_pass_sum(order_.pass_sum() + made.sum);
+    co_return after_page::go_on;
+  }
+
+private:
+  struct outcome {
+    std::vector<Progress::Left> left;
+    std::set<std::string> keys_left;
+    bool has_removed = false;
+    std::uint64_t sum = 0;
+  };
+
+  bool is_directory(const v1::ListedObject& one) const {
+    return holds_files_ && one.key().ends_with('/');
+  }
+  std::string version_of(const v1::ListedObject& one) const {
+    if (!has_versions_) return {};
+    return one.foreign_version().empty() ? s3::show_version(one.version()) : one.foreign_version();
+  }
+
+  static void leave(const std::string& key, std::string version, const std::string& why,
+                    outcome& to) {
+    to.left.push_back(left_behind(key, std::move(version), why));
+    to.keys_left.insert(key);
+  }
+  void leave(const v1::ListedObject& one, const std::string& why, outcome& to) const {
+    leave(one.key(), version_of(one), why, to);
+  }
+
+  /// Returns why it stays, or nothing.
+  task<std::string> send_deletion(const std::string& key, std::string query) {
+    const auto reply = co_await at_.send({"DELETE", at_.path_of(key) + query});
+    co_return reply.code == "NoSuchUpload" || reply.code == "NoSuchVersion" ? "" : reply.message;
+  }
+
+  task<void> abort(const v1::ListedUpload& one, pace& pacing, outcome& to) {
+    std::string why = "the upload has begun after the order";
+    if (!at_.is_newer(one.record().initiated_ms())) {
+      const auto id = s3::show_upload_id(one.record().upload_id());
+      why = co_await send_deletion(one.key(), "?uploadId=" + id);
+      co_await pacing.rest();
+    }
+    auto& progress = *order_.mutable_progress();
+    if (why.empty()) progress.set_aborted_uploads(progress.aborted_uploads() + 1);
+    if (!why.empty()) leave(one.key(), "an upload", why, to);
+  }
+
+  task<void> remove(const row_list& all, pace& pacing, outcome& to) {
+    row_list batched;
+    for (const auto* one : all) {
+      if (at_.is_newer(one->modified_ms()) && !is_directory(*one)) {
+        leave(*one, "it was written after the order", to);
+      } else if (fits_into_xml(one->key())) {
+        batched.push_back(one);
+      } else {
+        const auto version = plain_text::percent_encoded(version_of(*one));
+        const auto query = version.empty() ? "" : "?versionId=" + version;
+        count(*one, co_await send_deletion(one->key(), query), to);
+        co_await pacing.rest();
+      }
+    }
+    for (std::span rest(batched); !rest.empty();) {
+      const auto batch = rest.first(std::min<std::size_t>(rest.size(), removals_at_once));
+      co_await remove_batch(batch, to);
+      rest = rest.subspan(batch.size());
+      if (!rest.empty()) co_await pacing.rest();
+    }
+  }
+
+  task<void> remove_batch(std::span<const v1::ListedObject*> batch, outcome& to) {
+    s3::xml_writer xml;
+    xml.open("Delete");
+    xml.boolean("Quiet", true);
+    for (const auto* one : batch) {
+      xml.open("Object");
+      xml.text("Key", one->key());
+      if (has_versions_) xml.text("VersionId", version_of(*one));
+      xml.close();
+    }
+    xml.close();
+    const auto reply = co_await at_.send({"POST", "/" + order_.bucket() + "?delete=", xml.take()});
+    if (!reply.code.empty()) throw jobs::failure{reply.message, reply.code == "InternalError"};
+    const auto result = s3::read_xml(reply.body, "DeleteResult", s3::xml_list_bytes_max);
+    if (!result) throw jobs::failure{"the reply to a deletion cannot be read"};
+    std::map<std::pair<std::string_view, std::string_view>, std::string_view> refused;
+    for (const auto& one : result->children) {
+      const auto code = one.text_of("Code");
+      if (code == "InternalError" || code == "ServiceUnavailable" || code == "SlowDown")
+        throw jobs::failure{std::string(one.text_of("Message"))};
+      if (code != "NoSuchVersion")
+        refused[{one.text_of("Key"), one.text_of("VersionId")}] = one.text_of("Message");
+    }
+    for (const auto* one : batch) {
+      const auto found = refused.find({one->key(), version_of(*one)});
+      count(*one, found == refused.end() ? "" : std::string(found->second), to);
+    }
+  }
+
+  /// Only the next pass shows whether a directory has gone.
+  void count(const v1::ListedObject& one, std::string refusal, outcome& to) {
+    to.sum += bucket_hash(one.key());
+    if (refusal.empty() && is_directory(one)) refusal = "the directory is not empty";
+    if (!refusal.empty()) return leave(one, refusal, to);
+    to.has_removed = true;
+    auto& progress = *order_.mutable_progress();
+    progress.set_removed(progress.removed() + 1);
+    progress.set_bytes(progress.bytes() + one.size());
+  }
+
+  order_work& at_;
+  Order& order_;
+  bool has_versions_, holds_files_;
+};
+
+/// A directory is listed only when it is empty, so a file bucket is walked until nothing changes.
+void end_pass(Order& order, const v1::BucketRecord& bucket) {
+  auto& progress = *order.mutable_progress();
+  if (!files::is_file_bucket(bucket) || order.pass_sum() == order.former_pass_sum())
+    return progress.set_state(Progress::DONE);
+  order.set_former_pass_sum(order.pass_sum());
+  order.clear_pass_sum();
+  order.clear_position();
+  progress.clear_left();
+  progress.clear_first_left();
+}
+
+}  // namespace
+
+task<void> empty_some(order_work& at) {
+  emptier remover(at);
+  co_await at.walk({}, [&](page& read) { return remover.visit(read); });
+  if (is_done(at.order.position())) end_pass(at.order, at.bucket);
+}
+
+}  // namespace dunlin::walks

@@ -1,0 +1,1 @@
+dunlin_protocol(walks)
