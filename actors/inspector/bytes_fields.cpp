@@ -16,7 +16,8 @@ static constexpr std::string_view hidden_fields =
     "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
     "ModuleSetting.value SmallBody.bytes StateRow.value Ticket.secret "
     "WorldCommand.Invite.invitation PorterCall.Files.command PorterCall.Files.query "
-    "PorterAnswer.files BucketSetting.value PorterAnswer.data_key Session.packed_claims ";
+    "PorterAnswer.files BucketSetting.value PorterAnswer.data_key Session.packed_claims "
+    "ObjectRecord.rename_token ";
 
 /// Names, ids, positions and metadata.
 static constexpr std::string_view shown_fields =
@@ -67,7 +68,7 @@ static constexpr std::string_view shown_fields =
     "Weigh.from WorldCommand.Settle.name WorldQuery.unsettled_after WorldReply.next_after "
     "PorterCall.Files.bucket_id SavedBucket.unreadable_names NodeStatus.sealing_keys "
     "KeyLimits.policy ListedObject.foreign_version ObjectRecord.foreign_version "
-    "PorterCall.NewKey.key ";
+    "PorterCall.NewKey.key CopySource.key ";
 
 field_class class_of(const google::protobuf::FieldDescriptor& field) {
   const auto word = " " + field.full_name().substr(field.file()->package().size() + 1) + " ";

@@ -102,8 +102,10 @@ class Clients(ClusterTest):
         self.assertEqual(sha(self.read("parts", PartNumber=2)), sha(body[8 * MIB:16 * MIB]))
         self.assertEqual(code_of(lambda: self.read("parts", PartNumber=4)), (416, "InvalidPartNumber"))
         self.assertEqual(code_of(lambda: self.read("parts", PartNumber=1, Range="bytes=0-1")), (400, "InvalidRequest"))
-        self.s3.copy_object(Bucket=self.bucket, Key="whole", CopySource=f"{self.bucket}/parts")
+        self.s3.copy_object(Bucket=self.bucket, Key="shared", CopySource=f"{self.bucket}/parts")
+        self.s3.copy_object(Bucket=self.bucket, Key="whole", CopySource=f"{self.bucket}/parts", ChecksumAlgorithm="CRC32")
         self.s3.delete_object(Bucket=self.bucket, Key="parts")
+        self.assertEqual(sha(self.read("shared", PartNumber=2)), sha(body[8 * MIB:16 * MIB]))
         self.assertEqual(sha(self.read("whole", PartNumber=1)), sha(body))
 
     def test_restic_signs_chunks(self):

@@ -26,7 +26,8 @@ def seconds_of(work: Callable[[], object]) -> float:
 
 def copy_seconds(store: Store) -> float:
     store.put(f"{PLAIN}/large", 64 * MIB, 0)
-    return statistics.median(seconds_of(lambda: store.send("PUT", f"{PLAIN}/copy", headers={"x-amz-copy-source": f"{PLAIN}/large"})) for _ in range(5))
+    source = {"x-amz-copy-source": f"{PLAIN}/large"}
+    return statistics.median(seconds_of(lambda: store.send("PUT", f"{PLAIN}/copy", headers=source)) for _ in range(5))
 
 
 def open_bucket(store: Store, bucket: str) -> None:

@@ -1,6 +1,5 @@
 #include "actors/partition/machine/shares.hpp"
 
-#include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/set_id.hpp"
@@ -9,9 +8,7 @@
 namespace dunlin::machine {
 
 static std::string shares_of(const v1::Item& item) {
-  auto upload = item.upload_id();
-  upload.resize(keys::id_bytes);
-  return module_prefix(item.bucket_id(), item.key()) + upload;
+  return keys::item(item.bucket_id(), item.key(), item.upload_id());
 }
 
 static std::string share_row(const v1::Layout::Loan& loan, const v1::PageRun& run) {

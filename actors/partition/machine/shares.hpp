@@ -9,7 +9,7 @@ namespace dunlin::machine {
 
 /// By item, replica set, last page and loan. The payload is a PageRun. The rows stay when their
 /// bucket is sealed, because another of its partitions may still have the borrower.
-inline constexpr table share_table{62};
+inline constexpr table share_table{54};
 
 /// Returns the item's lent runs that may share pages with the range, in order.
 v1::Layout shared_pages(const context& at, const v1::Item& item, const v1::GetObject::Pages& range);

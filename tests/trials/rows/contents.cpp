@@ -1,7 +1,9 @@
 // Each page, body and part has one owner, and nothing in use is fenced or sealed.
+#include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 #include "tests/trials/rows/examination.hpp"
@@ -21,8 +23,22 @@ static void each_page(const v1::Layout& layout, Visit visit) {
       visit(page_at(run.first_page(), i));
 }
 
+/// The lender's rows are seen only if it lies in this partition.
+static void check_loan(examination& exam, const v1::Layout& layout) {
+  const auto& lender = layout.loan().lender();
+  const auto of_item = keys::item(lender.bucket_id(), lender.key(), lender.upload_id());
+  if (exam.state.ranges().has_own() && !machine::lies_in(exam.state.ranges().own(), of_item))
+    return;
+  for (const auto& run : layout.runs())
+    if (!exam.rows.of(machine::share_table)
+             .contains(keys::pages(of_item, run.replica_set(), *page_run::last_page(run)) +
+                       keys::number(layout.loan().number())))
+      exam.fail("page {} is borrowed, but not lent", page_text(run.first_page()));
+}
+
 static void name_pages(examination& exam, page_owners& named, const v1::Layout& layout,
                        std::string_view what) {
+  if (layout.has_loan()) return check_loan(exam, layout);
   each_page(layout, [&](const std::string& page) {
     const auto [other, fresh] = named.emplace(page, what);
     if (!fresh) exam.fail("page {} is named by {} and {}", page_text(page), what, other->second);
@@ -40,13 +56,15 @@ void check_pages(examination& exam) {
   exam.each<v1::ModuleRecord>(table{files::segment_table}, [&](const auto&, const auto& one) {
     if (!one.has_lender()) name_pages(exam, named, one.pages(), "a file");
   });
-  exam.each<v1::ModuleRecord>(machine::loan_table, [&](const auto&, const auto& one) {
-    v1::Layout lent;
-    lent.add_runs()->ParseFromString(one.payload());
-    each_page(lent, [&](const std::string& page) { named.emplace(page, "a loan"); });
-  });
+  for (const auto where : {machine::loan_table, machine::share_table})
+    exam.each<v1::ModuleRecord>(where, [&](const auto&, const auto& one) {
+      v1::Layout lent;
+      lent.add_runs()->ParseFromString(one.payload());
+      each_page(lent, [&](const std::string& page) { named.emplace(page, "a loan"); });
+    });
   exam.each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
-    name_pages(exam, named, one.layout(), is_abandoned(one) ? abandoned_name : garbage_name);
+    if (!one.has_debt())
+      name_pages(exam, named, one.layout(), is_abandoned(one) ? abandoned_name : garbage_name);
   });
   exam.each<v1::FenceRecord>(table::fences, [&](const std::string& row, const auto& fence) {
     if (fence.of_plan()) return;
@@ -80,6 +98,7 @@ void check_bodies(examination& exam) {
 void check_garbage_items(examination& exam) {
   std::map<std::string, std::string> expected;
   exam.each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
+    if (one.has_debt()) return;
     const auto& item = one.item();
     const auto of_item = keys::item(item.bucket_id(), item.key(), item.upload_id());
     for (const auto& run : one.layout().runs())

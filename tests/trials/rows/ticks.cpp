@@ -55,7 +55,7 @@ void check_versions(examination& exam) {
       exam.fail("an object has two versions, one of them {}", object.tick());
     const auto of_item = row.substr(0, row.size() - 8) + std::string(keys::id_bytes, '\0');
     for (const auto& run : object.layout().runs())
-      if (!newest)
+      if (!newest && !object.layout().has_loan())
         noncurrent_pages[keys::pages(of_item, run.replica_set(), *page_run::last_page(run))] =
             run.SerializeAsString();
   });
