@@ -185,7 +185,9 @@ TEST_P(BucketWalks, SharedPagesStayUntilTheirLastVersionHasGone) {
   cluster.time().run_for(5s);
   const auto pages = stored_pages();
   for (std::size_t index = 1; index < keys.size(); ++index)
-    must("PUT", keys[index], "", "", {{"x-amz-copy-source", "walked/" + keys[random() % index]}});
+    must("PUT", keys[index], "", "",
+         {{"x-amz-copy-source", "walked/" + keys[random() % index]},
+          {"x-amz-metadata-directive", "REPLACE"}});
   must("PUT", "q", "renameObject=", "", {{"x-amz-rename-source", "p"}});
   EXPECT_EQ(stored_pages(), pages);
   split_at("g");
