@@ -19,6 +19,10 @@ bool fits_into_xml(const std::string& key) {
          std::ranges::none_of(key, [](unsigned char letter) { return letter < ' '; });
 }
 
+bool is_gone(std::string_view code) {
+  return code == "NoSuchKey" || code == "NoSuchVersion" || code == "NoSuchUpload";
+}
+
 class emptier {
 public:
   explicit emptier(order_work& at)
@@ -66,6 +70,11 @@ private:
     return one.foreign_version().empty() ? s3::show_version(one.version()) : one.foreign_version();
   }
 
+  /// A client may replace a null version after it was listed, so its deletion is conditional.
+  bool needs_etag(const v1::ListedObject& one) const {
+    return !holds_files_ && one.version() == 0 && !one.delete_marker();
+  }
+
   static void leave(const std::string& key, std::string version, const std::string& why,
                     outcome& to) {
     to.left.push_back(left_behind(key, std::move(version), why));
@@ -76,9 +85,12 @@ private:
   }
 
   /// Returns why it stays, or nothing.
-  task<std::string> send_deletion(const std::string& key, std::string query) {
-    const auto reply = co_await at_.send({"DELETE", at_.path_of(key) + query});
-    co_return reply.code == "NoSuchUpload" || reply.code == "NoSuchVersion" ? "" : reply.message;
+  task<std::string> send_deletion(const std::string& key, std::string query,
+                                  std::string etag = {}) {
+    root_calls::request request{"DELETE", at_.path_of(key) + query};
+    if (!etag.empty()) request.headers.push_back("if-match: \"" + etag + '"');
+    const auto reply = co_await at_.send(std::move(request));
+    co_return is_gone(reply.code) ? "" : reply.message;
   }
 
   task<void> abort(const v1::ListedUpload& one, pace& pacing, outcome& to) {
@@ -103,7 +115,8 @@ private:
       } else {
         const auto version = plain_text::percent_encoded(version_of(*one));
         const auto query = version.empty() ? "" : "?versionId=" + version;
-        count(*one, co_await send_deletion(one->key(), query), to);
+        const auto etag = needs_etag(*one) ? one->etag() : "";
+        count(*one, co_await send_deletion(one->key(), query, etag), to);
         co_await pacing.rest();
       }
     }
@@ -123,6 +136,7 @@ private:
       xml.open("Object");
       xml.text("Key", one->key());
       if (has_versions_) xml.text("VersionId", version_of(*one));
+      if (needs_etag(*one)) xml.text("ETag", one->etag());
       xml.close();
     }
     xml.close();
@@ -135,7 +149,7 @@ private:
       const auto code = one.text_of("Code");
       if (code == "InternalError" || code == "ServiceUnavailable" || code == "SlowDown")
         throw jobs::failure{std::string(one.text_of("Message"))};
-      if (code != "NoSuchVersion")
+      if (!is_gone(code))
         refused[{one.text_of("Key"), one.text_of("VersionId")}] = one.text_of("Message");
     }
     for (const auto* one : batch) {

@@ -250,6 +250,23 @@ TEST_P(OneBucketWalk, ARewindWritesOnlyForKeysThatDiffer) {
   EXPECT_THAT(entries() - before, testing::AllOf(testing::Gt(0U), testing::Le(200U)));
 }
 
+TEST_P(OneBucketWalk, EmptyingSparesAnObjectThatIsReplacedAfterItWasListed) {
+  const auto status = [&](const char* method, const std::string& key, const char* body = "") {
+    return cluster.call(through, method, "/plain/" + key, "", body).status;
+  };
+  ASSERT_EQ(status("PUT", ""), 200);
+  for (int index = 100; index < 1000; ++index)
+    ASSERT_EQ(status("PUT", std::to_string(index)), 200);
+  ASSERT_EQ(cluster.call(through, "POST", "/plain", "dunlin-empty=").status, 200);
+  while (status("HEAD", "100") == 200)
+    cluster.time().run_for(1ms);
+  ASSERT_EQ(status("PUT", "999", "new"), 200);
+  ASSERT_EQ(status("HEAD", "998"), 200) << "the walk has already passed";
+  cluster.time().run_for(10s);
+  EXPECT_EQ(status("HEAD", "998"), 404);
+  EXPECT_EQ(status("HEAD", "999"), 200);
+}
+
 TEST_P(OneBucketWalk, ACancelledOrderCountsItsLastTurn) {
   fill("a", 200);
   EXPECT_EQ(cluster.call(through, "POST", "/walked", "dunlin-empty=&prefx=b").status, 400);

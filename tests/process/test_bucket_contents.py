@@ -94,7 +94,8 @@ class Contents(Served):
         self.put("own/a", "own/kept", "other")
         iam = self.client("iam")
         iam.create_user(UserName="ada")
-        for name, text in (("list", document("s3:ListBucket")), ("own", document("s3:DeleteObject", "arn:aws:s3:::photos/own/*")),
+        for name, text in (("list", document("s3:ListBucket")), ("read", document("s3:GetObject")),
+                           ("own", document("s3:DeleteObject", "arn:aws:s3:::photos/own/*")),
                            ("kept", document("s3:DeleteObject", "arn:aws:s3:::photos/own/kept", "Deny"))):
             iam.put_user_policy(UserName="ada", PolicyName=name, PolicyDocument=text)
         key = iam.create_access_key(UserName="ada")["AccessKey"]
