@@ -105,7 +105,7 @@ garbage_plan plan_garbage(const v1::QueryReply& listed, const v1::ClusterMap& ma
     }
     plan.last_tick = garbage.tick();
     if (garbage.has_debt()) {
-      plan.debts.push_back(garbage.debt());
+      if (!garbage.debt().runs().empty()) plan.debts.push_back(garbage.debt());
       plan.rows.emplace_back().tick = garbage.tick();
       continue;
     }

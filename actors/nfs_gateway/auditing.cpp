@@ -23,7 +23,8 @@ std::optional<audit::category> category_of(const Command& command) {
       creates(command.open()) || set.has_mode() || set.has_uid() || set.has_gid() || set.has_acl())
     return audit::category::change;
   // No OPEN has recorded a writer that has no state.
-  const auto writes = command.has_write_at() || command.has_deallocate() || command.has_allocate();
+  const auto writes = command.has_write_at() || command.has_clone() || command.has_deallocate() ||
+                      command.has_allocate();
   if (set.has_size() || (command.open().access() & write_access) != 0 ||
       (writes && command.state().number() == 0))
     return audit::category::write;

@@ -40,15 +40,17 @@ void note_read(Usage& used, const Map& map, std::uint64_t length, milliseconds t
   used.set_read_file_mib(used.read_file_mib() + map.size() / cell_bytes);
 }
 
-task<void> commit_write(compound& c, Command& command) {
+task<Reply> commit_write(compound& c, Command& command) {
   for (int folds = 0; folds < folds_per_write_max;) {
-    const auto reply = co_await change(c, c.file(), command);
+    auto reply = co_await change(c, c.file(), command);
+    if (reply.error() == ERR_UNSHARED) co_return reply;
     if (reply.error() == OK) {
       c.file().known = reply.inode();
       for (const auto cell : reply.crowded_cells())
         c.node.shared->crowded_cells.lock()->note({c.file().in, c.file().number, cell});
-      co_return;
+      co_return reply;
     }
+    if (command.has_clone()) advance(*command.mutable_clone(), reply.offset());
     if (reply.error() == ERR_UNFINISHED) continue;
     if (reply.error() == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
     // A hole can cut so many slices in two that it overfills a cell which is not crowded.
@@ -111,6 +113,43 @@ task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
   *command.add_data() = c.staged;
   co_await commit_write(c, command);
   c.staged.Clear();
+}
+
+/// Prepares a clone from the saved file up to its end. Refuses unless the caller may read that.
+task<void> aim_at_source(compound& c, Query query, Command::Clone& order) {
+  query.mutable_read()->set_length(0);
+  const auto source = co_await ask(c, *c.saved, query);
+  require(query.read().offset() <= source.inode().size(), ERR_INVAL);
+  order.set_source(source.inode().number());
+  order.set_snapshot(c.saved->in->snapshot.id);
+  order.set_source_offset(query.read().offset());
+  order.set_length(source.inode().size() - query.read().offset());
+}
+
+/// Returns how many bytes the last command has cloned, or 0 if they cannot be shared.
+task<std::uint64_t> share_bytes(compound& c, Command& command, const char* operation) try {
+  if (c.saved->in->id != c.file().in->id) co_return 0;
+  note_read_for_audit(c, *c.saved);
+  audit_operation(c, operation, OK);  // the write may have a record of its own
+  co_return (co_await commit_write(c, command)).offset();
+} catch (const unanswered& silence) {
+  // Some nodes are not upgraded yet.
+  if (silence.code != ec::unsupported) throw;
+  co_return 0;
+}
+
+/// A shorter copy would keep a whole segment alive for a few of its bytes.
+task<std::uint64_t> copy_by_sharing(compound& c, const Query& query, Command command,
+                                    std::uint64_t count) {
+  if (count < cell_bytes || c.staged.has_pages()) co_return 0;
+  const auto offset = command.write_at();
+  auto& order = *command.mutable_clone();
+  co_await aim_at_source(c, query, order);
+  order.set_offset(offset);
+  order.set_length(std::min(order.length(), count));
+  order.set_use(Command::Clone::MAY_END_EARLY);
+  if (order.length() < cell_bytes) co_return 0;
+  co_return co_await share_bytes(c, command, "COPY");
 }
 
 }  // namespace
@@ -209,8 +248,30 @@ task<void> ops::deallocate(compound& c) {
   co_await commit_write(c, command);
 }
 
-/// The bytes pass through this node. Each call is one atomic write, and no copy runs in the
-/// background.
+task<void> ops::clone(compound& c) {
+  require(c.saved.has_value(), ERR_NOFILEHANDLE);
+  Query query;
+  Command command;
+  *query.mutable_state() = read_state(c, &*c.saved);
+  *command.mutable_state() = read_state(c);
+  query.mutable_read()->set_offset(c.in.u64());
+  auto& order = *command.mutable_clone();
+  order.set_offset(c.in.u64());
+  const auto count = c.in.u64();  // 0: up to the end
+  require_writable(c.file());
+  co_await aim_at_source(c, query, order);
+  require(count <= order.length(), ERR_INVAL);
+  if (count != 0) order.set_length(count);
+  if (order.length() == 0) co_return;
+  const auto [low, high] = std::minmax({order.source_offset(), order.offset()});
+  require(c.saved->in->id != c.file().in->id || order.snapshot() != 0 ||
+              order.source() != c.file().number || high - low >= order.length(),
+          ERR_INVAL);
+  require(co_await share_bytes(c, command, "CLONE") > 0, ERR_XDEV);
+}
+
+/// Bytes that cannot be shared pass through this node. Each call is one atomic write, and no copy
+/// runs in the background.
 task<void> ops::copy(compound& c) {
   require(c.saved.has_value(), ERR_NOFILEHANDLE);
   Query query;
@@ -226,6 +287,12 @@ task<void> ops::copy(compound& c) {
   require(!c.saved->in || c.saved->in->id != c.file().in->id || c.saved->in->live ||
               c.saved->number != c.file().number,
           ERR_INVAL);
+  const auto answer = [&](std::uint64_t length) {
+    c.out.u32(0).u64(length).u32(file_sync).u64(write_verifier).flag(true).flag(true);
+  };
+  if (const auto shared =
+          co_await copy_by_sharing(c, query, command, count == 0 ? UINT64_MAX : count))
+    co_return answer(shared);
   query.mutable_read()->set_length(std::min(count - 1, copied_bytes_max - 1) + 1);
   // A repeat must copy as many bytes as the first attempt, so a copy is never shortened.
   require_room(c, 2 * query.read().length());
@@ -245,7 +312,7 @@ task<void> ops::copy(compound& c) {
     audit_operation(c, "COPY", OK);  // the write may have a record of its own
   }
   co_await store_bytes(c, command, bytes);
-  c.out.u32(0).u64(length).u32(file_sync).u64(write_verifier).flag(true).flag(true);
+  answer(length);
 }
 
 task<void> report_usage(gateway& node, cluster_client& cluster) {

@@ -74,6 +74,7 @@ constexpr operation operation_table[]{
     {op::write, "WRITE", ops::write},
     {op::putpubfh, "PUTPUBFH", ops::putrootfh},
     {op::copy, "COPY", ops::copy},
+    {op::clone, "CLONE", ops::clone},
     {op::allocate, "ALLOCATE", ops::allocate},
     {op::deallocate, "DEALLOCATE", ops::deallocate},
     {op::seek, "SEEK", ops::seek},
@@ -87,6 +88,10 @@ constexpr operation operation_table[]{
     {op::open_confirm, "OPEN_CONFIRM", ops::open_confirm, true, true},
     {op::release_lockowner, "RELEASE_LOCKOWNER", ops::release_lockowner, true, true},
 };
+
+bool stores_bytes(std::uint32_t code) {
+  return code == op::write || code == op::copy || code == op::clone;
+}
 
 const operation& operation_with(std::uint32_t code) {
   static constexpr operation other{op::illegal, "other", nullptr};
@@ -134,7 +139,7 @@ void compare_with_goal(const compound& c, std::uint32_t code, milliseconds took,
 /// The reporter shows each request without an answer. ERR_DELAY may be another client's doing.
 void note_result(const compound& c, std::uint32_t code, Error outcome) {
   const auto& requests = c.node.options.requests;
-  if (!requests || (code != op::read && code != op::write && code != op::copy)) return;
+  if (!requests || (code != op::read && !stores_bytes(code))) return;
   const auto traffic =
       code == op::read ? request_watch::traffic::nfs_reads : request_watch::traffic::nfs_writes;
   if (outcome == OK) requests->succeeded(traffic);
@@ -154,8 +159,8 @@ task<Error> run_patiently(compound& c, const operation& what) {
         if (is_repeat) co_return OK;
       }
       require_room(c, 0);
-      if (c.turn && (what.code == op::write || what.code == op::copy || what.code == op::allocate ||
-                     what.code == op::setxattr))
+      if (c.turn &&
+          (stores_bytes(what.code) || what.code == op::allocate || what.code == op::setxattr))
         co_await require_space(c);
       co_await what.run(c);
       co_return judge_reply_size(c);
@@ -169,8 +174,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
     } catch (const unanswered& silence) {
       if (c.session) c.session->lock()->committed_at.clear();
       // Any other operation waits for room, because an earlier attempt may have succeeded.
-      if (silence.code == ec::disk_full && (what.code == op::write || what.code == op::copy))
-        co_return ERR_NOSPC;
+      if (silence.code == ec::disk_full && stores_bytes(what.code)) co_return ERR_NOSPC;
       if (is_key_refused(silence)) co_return ERR_ACCESS;
       if (silence.code == ec::damaged || silence.code == ec::not_found) ++unreadable;
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;

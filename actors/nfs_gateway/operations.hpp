@@ -109,6 +109,7 @@ task<void> readlink(compound& c);
 task<void> read(compound& c);
 task<void> seek(compound& c);
 task<void> copy(compound& c);
+task<void> clone(compound& c);
 task<void> allocate(compound& c);
 task<void> deallocate(compound& c);
 task<void> write(compound& c);

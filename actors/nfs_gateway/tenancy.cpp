@@ -9,8 +9,8 @@ namespace dunlin::nfs {
 static constexpr std::uint32_t unrecorded_operations[]{op::sequence, op::putfh, op::getfh,
                                                        op::savefh, op::restorefh};
 static constexpr std::uint32_t writing_operations[]{
-    op::write, op::create,   op::link,       op::remove,   op::rename,     op::setattr,
-    op::copy,  op::allocate, op::deallocate, op::setxattr, op::removexattr};
+    op::write, op::create, op::link,     op::remove,     op::rename,   op::setattr,
+    op::copy,  op::clone,  op::allocate, op::deallocate, op::setxattr, op::removexattr};
 
 /// ERR_DELAY only tells the client to wait, often for another client.
 static bucket_traffic::fault fault_in(Error outcome) {

@@ -13,7 +13,7 @@ dunlin_library(s3_core
     verbs/bucket_cors.cpp verbs/bucket_settings.cpp verbs/bucket_tags.cpp verbs/get_attributes.cpp verbs/object_changes.cpp trusted_proxies.cpp
     verbs/post_object.cpp verbs/versioning.cpp direct.cpp regions.cpp verbs/direct_write.cpp verbs/places.cpp
     acl/grants.cpp acl/requests.cpp acl/rights.cpp acl/verbs.cpp website/configuration.cpp website/endpoint.cpp website/verbs.cpp files/content_type.cpp files/file_bucket.cpp files/file_encryption.cpp
-    files/management.cpp
+    files/management.cpp files/rewind.cpp
     files/leased_paths.cpp files/snapshot_keys.cpp
     tenancy.cpp events/configuration.cpp events/verbs.cpp replication/configuration.cpp replication/verbs.cpp
     audit/access_lines.cpp audit/logging.cpp audit/recording.cpp audit/records.cpp hashing/body_digest.cpp hashing/hasher_core.cpp

@@ -72,7 +72,15 @@ v1::Precondition write_precondition(const http::request& request) {
   if (const auto header = find_list(request, "if-none-match"))
     for (auto& each : etags(*header))
       out.add_if_none_match(std::move(each));
+  if (const auto* header = find_header(request, "x-dunlin-if-tick"))
+    out.set_if_tick(tick_in(*header));
   return out;
+}
+
+std::uint64_t tick_in(std::string_view text) {
+  const auto tick = parse_number(trimmed(text), UINT64_MAX).value_or(0);
+  if (tick == 0) throw error("InvalidArgument", "A tick is a positive number.");
+  return tick;
 }
 
 bool empty(const v1::Precondition& wanted) {

@@ -13,6 +13,8 @@ namespace dunlin::s3 {
 /// If-Match and If-None-Match of a write, to be decided in the partition's command.
 /// Throws InvalidArgument for what is no list of ETags.
 v1::Precondition write_precondition(const http::request& request);
+/// Reads the condition by which a walk changes only the very object that it has listed.
+std::uint64_t tick_in(std::string_view text);
 bool empty(const v1::Precondition& wanted);
 
 /// Without blanks and quotes around it.

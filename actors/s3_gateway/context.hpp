@@ -49,6 +49,7 @@ struct context {
   std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked
   /// Goes with the command that stores a copy. `removes` is cleared when that has been done.
   std::optional<v1::CopySource> source{};
+  std::int64_t as_of_ms = 0;  ///< the key means the object that the history has for this time
   /// Where the bytes are of the file that was resolved last.
   std::shared_ptr<const files::Map> file_map{};
   std::int64_t file_changed_ms = 0;  ///< that file's ctime, which no client can set back

@@ -85,7 +85,8 @@ v1::ObjectRecord copied_fields(const v1::ObjectRecord& source) {
 
 }  // namespace
 
-copy_source::copy_source(const context& c) : from_(c) {
+copy_source::copy_source(const context& c, std::int64_t as_of_ms) : from_(c) {
+  from_.as_of_ms = as_of_ms;
   from_.where = source_named(trimmed(*find_header(c.request(), "x-amz-copy-source")));
   from_.meant = source_request(c.request());
   from_.judged.reset();
@@ -123,6 +124,7 @@ task<void> copy_source::open_and_record(bool is_first_piece) {
 task<void> copy_source::open_here() {
   co_await find_bucket(from_, true);
   std::vector<permission> wanted(1, permission_of(operation_named("GetObject"), where()));
+  if (from_.as_of_ms != 0) wanted.push_back(permission_for("s3:GetObjectVersion", where()));
   co_await expect_rights(from_, std::move(wanted));
   std::optional<failure> met;
   try {
@@ -172,6 +174,7 @@ v1::CopySource copy_source::name() const {
   made.set_key(where().key);
   made.mutable_version()->set_id(record().version());
   made.set_tick(record().tick());
+  made.set_as_of_ms(from_.as_of_ms);
   return made;
 }
 
@@ -218,6 +221,8 @@ task<std::string> copy_source::read(std::size_t wanted) {
       piece += *more;
     }
   } catch (const unreadable& lost) {
+    if (lost.why == ec::not_found && from_.as_of_ms != 0)
+      throw error("InvalidObjectState", "The history no longer has its bytes.");
     // Replaced meanwhile: the client's next try copies the successor.
     throw lost.why == ec::not_found ? error("ServiceUnavailable") : error_of(lost.why);
   }

@@ -14,7 +14,7 @@ namespace dunlin::s3 {
 class copy_source final : public byte_source {
 public:
   /// Throws InvalidArgument.
-  explicit copy_source(const context& c);
+  explicit copy_source(const context& c, std::int64_t as_of_ms = 0);
   copy_source(const copy_source&) = delete;
   copy_source& operator=(const copy_source&) = delete;
 

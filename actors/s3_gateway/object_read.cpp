@@ -48,6 +48,7 @@ task<cache_answer> ask_leader(context& c, std::optional<v1::VersionId> version) 
   get.set_bucket_id(c.bucket.id());
   get.set_key(c.where.key);
   if (version) *get.mutable_version() = *version;
+  get.set_as_of_ms(c.as_of_ms);
   auto reply = co_await ask_bucket(c, std::move(query));
   if (reply.status() != v1::CommandReply::OK) throw absence(c, reply.status(), reply.object());
   auto record = std::make_shared<v1::CachedRecord>();
@@ -79,6 +80,7 @@ task<void> confirm_conversion(context& c) {
 }
 
 task<cache_answer> find_object(context& c, bool confirmed) {
+  if (c.as_of_ms != 0) co_return co_await ask_leader(c, std::nullopt);
   if (wants_consistency(c)) co_await confirm_conversion(c);
   const auto version = co_await requested_version(c);
   cache_answer said;
@@ -135,6 +137,7 @@ task<void> part_cursor::fetch_rows() {
   list.set_upload_id(record_.upload_id());
   list.set_after(part_.number());
   list.set_items_max(parts_a_query);
+  list.set_as_of_ms(c_.as_of_ms);
   auto route = to_bucket(c_.bucket.id());
   rows_ = co_await ask(c_, std::move(route), std::move(query));
   next_row_ = 0;

@@ -49,6 +49,8 @@ public:
     });
     if (!old.empty() && !current.empty()) co_await read.pacing.rest();
     co_await remove(current, read.pacing, made);
+    // A change of class gives an object a new tick too, so only a new listing can judge it.
+    if (made.is_outdated) co_return after_page::list_again;
     at_.count_left(std::move(made.left));
     order_.set_pass_sum(order_.pass_sum() + made.sum);
     co_return after_page::go_on;
@@ -58,7 +60,7 @@ private:
   struct outcome {
     std::vector<Progress::Left> left;
     std::set<std::string> keys_left;
-    bool has_removed = false;
+    bool has_removed = false, is_outdated = false;
     std::uint64_t sum = 0;
   };
 
@@ -71,8 +73,8 @@ private:
   }
 
   /// A client may replace a null version after it was listed, so its deletion is conditional.
-  bool needs_etag(const v1::ListedObject& one) const {
-    return !holds_files_ && one.version() == 0 && !one.delete_marker();
+  std::uint64_t expected_tick(const v1::ListedObject& one) const {
+    return one.version() == 0 && !is_directory(one) ? one.tick() : 0;
   }
 
   static void leave(const std::string& key, std::string version, const std::string& why,
@@ -84,20 +86,19 @@ private:
     leave(one.key(), version_of(one), why, to);
   }
 
-  /// Returns why it stays, or nothing.
-  task<std::string> send_deletion(const std::string& key, std::string query,
-                                  std::string etag = {}) {
+  task<order_work::reply> send_deletion(const std::string& key, std::string query,
+                                        std::uint64_t tick = 0) {
     root_calls::request request{"DELETE", at_.path_of(key) + query};
-    if (!etag.empty()) request.headers.push_back("if-match: \"" + etag + '"');
-    const auto reply = co_await at_.send(std::move(request));
-    co_return is_gone(reply.code) ? "" : reply.message;
+    if (tick != 0) request.headers.push_back(tick_condition(tick));
+    auto reply = co_await at_.send(std::move(request));
+    co_return is_gone(reply.code) ? order_work::reply() : reply;
   }
 
   task<void> abort(const v1::ListedUpload& one, pace& pacing, outcome& to) {
     std::string why = "the upload has begun after the order";
     if (!at_.is_newer(one.record().initiated_ms())) {
       const auto id = s3::show_upload_id(one.record().upload_id());
-      why = co_await send_deletion(one.key(), "?uploadId=" + id);
+      why = (co_await send_deletion(one.key(), "?uploadId=" + id)).message;
       co_await pacing.rest();
     }
     auto& progress = *order_.mutable_progress();
@@ -115,8 +116,9 @@ private:
       } else {
         const auto version = plain_text::percent_encoded(version_of(*one));
         const auto query = version.empty() ? "" : "?versionId=" + version;
-        const auto etag = needs_etag(*one) ? one->etag() : "";
-        count(*one, co_await send_deletion(one->key(), query, etag), to);
+        const auto reply = co_await send_deletion(one->key(), query, expected_tick(*one));
+        if (reply.code == "PreconditionFailed") to.is_outdated = true;
+        count(*one, reply.message, to);
         co_await pacing.rest();
       }
     }
@@ -136,7 +138,7 @@ private:
       xml.open("Object");
       xml.text("Key", one->key());
       if (has_versions_) xml.text("VersionId", version_of(*one));
-      if (needs_etag(*one)) xml.text("ETag", one->etag());
+      if (const auto tick = expected_tick(*one)) xml.text("DunlinTick", std::to_string(tick));
       xml.close();
     }
     xml.close();
@@ -149,6 +151,7 @@ private:
       const auto code = one.text_of("Code");
       if (code == "InternalError" || code == "ServiceUnavailable" || code == "SlowDown")
         throw jobs::failure{std::string(one.text_of("Message"))};
+      if (code == "PreconditionFailed") to.is_outdated = true;
       if (!is_gone(code))
         refused[{one.text_of("Key"), one.text_of("VersionId")}] = one.text_of("Message");
     }
@@ -174,24 +177,11 @@ private:
   bool has_versions_, holds_files_;
 };
 
-/// A directory is listed only when it is empty, so a file bucket is walked until nothing changes.
-void end_pass(Order& order, const v1::BucketRecord& bucket) {
-  auto& progress = *order.mutable_progress();
-  if (!files::is_file_bucket(bucket) || order.pass_sum() == order.former_pass_sum())
-    return progress.set_state(Progress::DONE);
-  order.set_former_pass_sum(order.pass_sum());
-  order.clear_pass_sum();
-  order.clear_position();
-  progress.clear_left();
-  progress.clear_first_left();
-}
-
 }  // namespace
 
 task<void> empty_some(order_work& at) {
   emptier remover(at);
   co_await at.walk({}, [&](page& read) { return remover.visit(read); });
-  if (is_done(at.order.position())) end_pass(at.order, at.bucket);
 }
 
 }  // namespace dunlin::walks

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/console_keys.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/xml.hpp"
+#include "messages/files/protocol.hpp"
 #include "runtime/jobs/metadata.hpp"
 
 #include <fmt/format.h>
@@ -18,7 +19,7 @@ constexpr std::int64_t clock_skew_ms_max = 15 * 60'000;
 bool ends_the_order(std::string_view code) {
   static const s3::names all{"InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken",
                              "InvalidToken",       "NoSuchBucket",          "PermanentRedirect",
-                             "NotImplemented"};
+                             "NotImplemented",     "NoSuchSnapshot"};
   return s3::contains(all, code);
 }
 
@@ -42,6 +43,19 @@ task<root_calls::signing_keys> keys_of_caller(jobs::context& work, const manager
   throw jobs::refusal("the temporary keys of the order: " + why.message);
 }
 
+/// A directory can go only after its entries, so a file bucket is walked until nothing changes.
+void end_pass(Order& order, const v1::BucketRecord& bucket) {
+  auto& progress = *order.mutable_progress();
+  if (!files::is_file_bucket(bucket) || order.pass_sum() == 0 ||
+      order.pass_sum() == order.former_pass_sum())
+    return progress.set_state(Progress::DONE);
+  order.set_former_pass_sum(order.pass_sum());
+  order.clear_pass_sum();
+  order.clear_position();
+  progress.clear_left();
+  progress.clear_first_left();
+}
+
 }  // namespace
 
 task<void> order_work::begin() {
@@ -53,7 +67,8 @@ task<void> order_work::begin() {
   if (!order.position().pieces().empty()) co_return;
   *order.mutable_position() = start_of(co_await jobs::read_map(work_), bucket);
   // To be undone, a rewind's versions must be dated after the order, also by a clock that is late.
-  if (order.has_rewind()) co_await work_.sleep(turn_time);
+  if (order.has_rewind() && order.rewind().source() != Rewind::SNAPSHOT)
+    co_await work_.sleep(turn_time);
 }
 
 task<void> order_work::walk(walk_options options, bucket_walk::visitor visit) {
@@ -74,6 +89,7 @@ task<void> order_work::walk(walk_options options, bucket_walk::visitor visit) {
     if (work_.now() >= end) walk.interrupt();
     co_return verdict;
   });
+  if (is_done(order.position())) end_pass(order, bucket);
 }
 
 // A gateway throttles a client that it often refuses. Repeating the page would end the same way.
@@ -116,6 +132,8 @@ void order_work::count_left(std::vector<Progress::Left> all) {
   for (auto& one : all)
     if (progress.first_left_size() < named_left_max) *progress.add_first_left() = std::move(one);
 }
+
+std::string tick_condition(std::uint64_t tick) { return fmt::format("x-dunlin-if-tick: {}", tick); }
 
 Progress::Left left_behind(const std::string& key, std::string version, const std::string& why) {
   Progress::Left one;

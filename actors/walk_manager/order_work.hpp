@@ -14,7 +14,8 @@ public:
 
   /// Comes before all else. Throws if the bucket or the caller's key is gone.
   task<void> begin();
-  /// Walks for about half a second. The order's position is right even if it throws.
+  /// Walks for about half a second. The order's position is right even if it throws. After the
+  /// last pass, the order is done.
   task<void> walk(walk_options options, bucket_walk::visitor visit);
 
   struct reply {
@@ -39,6 +40,8 @@ private:
   root_calls::signing_keys keys_;
 };
 
+/// Returns the header of a request that fails unless the key's object still has that tick.
+std::string tick_condition(std::uint64_t tick);
 Progress::Left left_behind(const std::string& key, std::string version, const std::string& why);
 
 /// Each takes a turn of its kind of order.

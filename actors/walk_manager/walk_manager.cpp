@@ -74,10 +74,10 @@ private:
     if (saved.status() == v1::CommandReply::PRECONDITION_FAILED) co_return;
     jobs::module_reply<Reply>(saved);
     if (met && met->retryable) throw std::move(*met);
-    if (progress.state() != Progress::RUNNING)
+    if (met) log::warn("bucket.walk_failed", {{"bucket", order.bucket()}, {"why", met->why}});
+    if (progress.state() == Progress::DONE)
       log::info("bucket.walked", {{"bucket", order.bucket()},
                                   {"order", order.has_rewind() ? "rewind" : "empty"},
-                                  {"state", Progress::State_Name(progress.state())},
                                   {"restored", progress.restored()},
                                   {"removed", progress.removed()},
                                   {"left", progress.left()}});

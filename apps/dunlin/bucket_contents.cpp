@@ -27,10 +27,11 @@ using walks::Progress;
 
 /// The value of a parameter that needs none. An order leaves out the empty ones.
 constexpr auto flag = "true";
-constexpr auto time_advice = "give --to a time such as \"2h ago\" or 2027-01-31T12:00:00Z";
+constexpr auto time_advice =
+    "give --to a time such as \"2h ago\" or 2027-01-31T12:00:00Z, or use --to-snapshot";
 
 struct contents_options {
-  std::string bucket, prefix, time;
+  std::string bucket, prefix, time, snapshot;
   unsigned depth = 1;
   bool is_confirmed = false, forces = false, detaches = false, cancels = false, only_shows = false;
   bool rewinds = false, only_plans = false;
@@ -106,6 +107,8 @@ account_output describe_order(const contents_options& of, const Progress& done) 
   for (const auto& one : done.first_left())
     out.text += fmt::format("left {}{}: {}\n", quoted_key(one.key()),
                             one.version().empty() ? "" : ", " + one.version(), one.reason());
+  if (done.separated() > 0)
+    out.failure = fmt::format("{} hard links came back as separate files", done.separated());
   if (done.state() == Progress::RUNNING)
     out.text += "it is running in the cluster; --status shows it, and --cancel stops it\n";
   else if (done.state() == Progress::FAILED)
@@ -133,8 +136,10 @@ account_output follow_order(const account_client& account, const contents_option
   if (!of.cancels && !of.only_shows && !of.detaches) now = await_order(account, of, now);
   auto out = describe_order(of, now);
   if (of.rewinds && (now.restored() + now.removed() > 0 || now.state() != Progress::DONE))
-    out.text += fmt::format("to undo it, repeat the command with --to {}\n",
-                            plain_text::iso_time(now.begun_ms()));
+    out.text +=
+        fmt::format("to undo it, repeat the command with {}\n",
+                    now.undo_snapshot().empty() ? "--to " + plain_text::iso_time(now.begun_ms())
+                                                : "--to-snapshot " + now.undo_snapshot());
   return out;
 }
 
@@ -223,19 +228,19 @@ account_output write_inventory(const account_client& account, const contents_opt
 // ---- rewinds ----
 
 account_output show_plan(const account_client& account, const contents_options& of,
-                         std::int64_t to_ms) {
+                         xml_fields query, const std::string& goal) {
   std::map<std::string, std::uint64_t> counts{{"restore", 0}, {"remove", 0}, {"leave", 0}};
-  const xml_fields query{{"dunlin-rewind-plan", flag}, {"to", std::to_string(to_ms)}};
+  query["dunlin-rewind-plan"] = flag;
   each_row(account, of, query, [&](const json::object& row) {
     const auto key = text_in(row, "key");
     std::cout << fmt::format("{:<8}{}\n", text_in(row, "action"), quoted_key(key));
     ++counts[text_in(row, "action")];
   });
   account_output out{fmt::format("{} as of {}: {} would come back, and {} would go\n", of.place(),
-                                 plain_text::iso_time(to_ms), counts["restore"], counts["remove"]),
+                                 goal, counts["restore"], counts["remove"]),
                      json::value_from(counts).as_object()};
   if (counts["leave"] > 0)
-    out.failure = fmt::format("keys whose versions do not reach back so far: {}", counts["leave"]);
+    out.failure = fmt::format("keys whose past is unknown: {}", counts["leave"]);
   return out;
 }
 
@@ -243,9 +248,12 @@ account_output rewind_contents(const account_client& account, contents_options o
   of.rewinds = true;
   if (of.cancels || of.only_shows) return follow_order(account, of, {});
   const auto to_ms = past_time(of.time).value_or(0);
-  if (to_ms <= 0) throw std::runtime_error(time_advice);
-  if (of.only_plans) return show_plan(account, of, to_ms);
-  return follow_order(account, of, {{"to", std::to_string(to_ms)}});
+  if (to_ms <= 0 && of.snapshot.empty()) throw std::runtime_error(time_advice);
+  xml_fields query{{"snapshot", of.snapshot}};
+  if (of.snapshot.empty()) query = {{"to", std::to_string(to_ms)}};
+  if (!of.only_plans) return follow_order(account, of, query);
+  return show_plan(account, of, query,
+                   of.snapshot.empty() ? plain_text::iso_time(to_ms) : of.snapshot);
 }
 
 }  // namespace
@@ -278,8 +286,7 @@ void add_bucket_contents(CLI::App& parent, action& chosen) {
       empty_contents);
   add_yes(emptying);
   auto& rewind =
-      add("rewind", "Put a bucket or folder back as it was, by its versions (docs/rewind.md).",
-          rewind_contents);
+      add("rewind", "Put a bucket or folder back as it was (docs/rewind.md).", rewind_contents);
   for (auto* one : {&emptying, &rewind}) {
     one->add_flag("--detach", given->detaches, "do not wait for the end");
     one->add_flag("--status", given->only_shows, "only show how far it has come")
@@ -288,6 +295,8 @@ void add_bucket_contents(CLI::App& parent, action& chosen) {
   }
   rewind.add_option("--to", given->time, "the time, such as \"2h ago\" or 2027-01-31T12:00:00Z")
       ->check([](const std::string& text) { return past_time(text) > 0 ? "" : time_advice; });
+  rewind.add_option("--to-snapshot", given->snapshot, "the snapshot, for a file bucket")
+      ->excludes("--to");
   rewind.add_flag("--plan", given->only_plans, "only list what would come back, and what would go")
       ->excludes("--detach", "--status", "--cancel");
   add("du", "Show the sizes of a bucket's folders, with old versions apart.", show_folders)

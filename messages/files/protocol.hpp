@@ -94,6 +94,13 @@ inline void forget_former_contents(v1::ObjectRecord& record) {
   all.erase(std::remove_if(all.begin(), all.end(), is_encoding), all.end());
 }
 
+/// Makes the order name the bytes behind those that are cloned.
+inline void advance(Command::Clone& order, std::uint64_t cloned) {
+  order.set_source_offset(order.source_offset() + cloned);
+  order.set_offset(order.offset() + cloned);
+  order.set_length(order.length() - cloned);
+}
+
 inline bool has_own_quota(const Inode& file) { return file.has_quota_limits(); }
 
 inline bool needs_locks(const Member& member) {

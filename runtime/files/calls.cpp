@@ -35,6 +35,11 @@ task<Reply> call_unbatched(cluster_client& cluster, const std::string& bucket_id
   co_return reply;
 }
 
+bool needs_release_23(const Command& command) {
+  return command.has_clone() || command.has_restore() ||
+         std::ranges::any_of(command.batch().all(), needs_release_23);
+}
+
 task<void> repeat_until_done(cluster_client& cluster, std::string bucket_id, Command command) {
   for (int sent = 0; sent < repeats_max; ++sent) {
     const auto reply = co_await call(cluster, bucket_id, command);
@@ -71,7 +76,8 @@ void tune(cluster_client& cluster, const FileSettings& settings, Command& comman
   tuning.set_leaf_entries(settings.leaf_entries());
   tuning.set_patches(settings.patches());
   if (command.has_put_object()) tune_uploads(settings, tuning);
-  if (command.has_create() || command.has_put_object() || command.has_reshape())
+  if (command.has_create() || command.has_put_object() || command.has_reshape() ||
+      command.has_restore())
     tuning.set_shard(random_number(cluster) % shard_count);
 }
 
@@ -80,6 +86,7 @@ task<Reply> send(cluster_client& cluster, const std::string& bucket_id, std::uin
   auto outer = protocol.command(bucket_id, shard_key(shard), command);
   outer.mutable_module()->set_body_bytes(body_bytes_in(command));
   if (command.has_recode()) outer.mutable_module()->set_release(recoding_mark);
+  if (needs_release_23(command)) outer.mutable_module()->set_release(23);
   return unwrapped<Reply>(cluster.execute(cluster_io::to_bucket(bucket_id), std::move(outer)));
 }
 

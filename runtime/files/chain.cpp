@@ -212,7 +212,8 @@ bool is_worth_a_plan(const bucket_line& line, const Command& command) {
   const auto is_about_names = command.has_create() || command.open().has_name() ||
                               command.has_link() || command.has_rename() || command.has_remove() ||
                               command.has_put_object() || command.has_change_object() ||
-                              command.has_remove_objects() || command.has_reshape();
+                              command.has_remove_objects() || command.has_reshape() ||
+                              command.has_restore();
   return is_about_names && command.has_tuning() &&
          piece_with(line.cluster, line.bucket_id, shard_count - 1) > 0;
 }
@@ -279,7 +280,8 @@ bool changes_files(const Command& command) {
          command.has_write_at() || command.has_put_object() || command.has_change_object() ||
          command.has_remove_objects() || command.has_set_xattr() || command.has_deallocate() ||
          command.has_allocate() || command.has_set_quota() || command.snapshot().has_take() ||
-         command.snapshot().has_drop();
+         command.snapshot().has_drop() || command.has_restore() ||
+         (command.has_clone() && command.clone().use() != Command::Clone::INTO_DRAFT);
 }
 
 }  // namespace

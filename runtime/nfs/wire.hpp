@@ -27,7 +27,7 @@ enum : std::uint32_t {
   test_stateid = 55, destroy_clientid = 57, reclaim_complete = 58, illegal = 10'044,
   delegreturn = 8,
   open_confirm = 20, renew = 30, setclientid = 35, setclientid_confirm = 36, release_lockowner = 39,
-  allocate = 59, copy = 60, deallocate = 62, seek = 69, getxattr = 72, setxattr = 73, listxattrs = 74, removexattr = 75,
+  allocate = 59, copy = 60, deallocate = 62, seek = 69, clone = 71, getxattr = 72, setxattr = 73, listxattrs = 74, removexattr = 75,
 };
 }
 

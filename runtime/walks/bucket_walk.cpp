@@ -2,6 +2,7 @@
 
 #include "runtime/files/calls.hpp"
 #include "runtime/side_by_side.hpp"
+#include "runtime/walks/rewind_plan.hpp"
 
 #include <algorithm>
 
@@ -70,7 +71,7 @@ task<void> bucket_walk::run_piece(std::size_t index, const visitor& visit) try {
     page read{.piece = index, .question = question_for(piece), .listed = {}, .pacing = pacing};
     read.listed = co_await list(read.question);
     auto behind = settle(read);
-    if (!read.ends_key && options_.as_of_ms) co_await finish_key(read, behind);
+    if (!read.ends_key && options_.rewind) co_await finish_key(read, behind);
     const auto verdict = co_await visit(read);
     if (verdict == after_page::stop) interrupt();
     if (verdict == after_page::go_on) piece = std::move(behind);
@@ -100,24 +101,38 @@ v1::PartitionQuery bucket_walk::question_for(const Piece& piece) const {
   objects.set_items_max(options_.page_items);
   objects.set_versions(!holds_files_);
   objects.set_with_tags(options_.with_tags);
-  objects.set_with_fingerprints(options_.as_of_ms.has_value());
+  objects.set_with_fingerprints(options_.rewind.has_value());
+  if (lists_pairs()) objects.set_changed_after_ms(options_.rewind->to_ms());
   if (piece.has_after_version()) objects.mutable_after_version()->set_id(piece.after_version());
   return query;
+}
+
+task<v1::QueryReply> bucket_walk::list_files(const v1::ListObjects& question,
+                                             std::uint64_t snapshot) {
+  files::Query query;
+  query.set_snapshot(snapshot);
+  (*query.mutable_list_objects() = question).clear_bucket_id();
+  const auto cluster = from_.file_client();
+  auto reply = co_await files::call(*cluster, bucket_.id(), query);
+  if (snapshot != 0 && reply.error() == files::ERR_STALE)
+    throw jobs::refusal("the snapshot is deleted");
+  if (reply.error() != files::OK && reply.error() != files::ERR_NO_BUCKET)
+    throw jobs::failure{"its files cannot be listed: " + files::Error_Name(reply.error())};
+  co_return std::move(*reply.mutable_listing());
 }
 
 /// A bucket that is being deleted lists as empty.
 task<v1::QueryReply> bucket_walk::list(const v1::PartitionQuery& question) {
   if (holds_files_ && question.has_list_objects()) {
-    files::Query query;
-    *query.mutable_list_objects() = question.list_objects();
-    query.mutable_list_objects()->clear_bucket_id();
-    const auto cluster = from_.file_client();
-    auto reply = co_await files::call(*cluster, bucket_.id(), query);
-    if (reply.error() != files::OK && reply.error() != files::ERR_NO_BUCKET)
-      throw jobs::failure{"its files cannot be listed: " + files::Error_Name(reply.error())};
-    co_return std::move(*reply.mutable_listing());
+    auto live = co_await list_files(question.list_objects(), 0);
+    if (!lists_pairs()) co_return live;
+    co_return paired(live,
+                     co_await list_files(question.list_objects(), options_.rewind->snapshot()));
   }
   auto reply = co_await from_.ask(question);
+  if (reply.status() == v1::CommandReply::NO_SUCH_VERSION)
+    throw jobs::refusal(
+        "the bucket has no versions of that time, and the cluster's history does not reach it");
   if (reply.status() != v1::CommandReply::OK && reply.status() != v1::CommandReply::SEALED)
     throw jobs::failure{"it cannot be listed: " + v1::CommandReply::Status_Name(reply.status())};
   co_return reply;
@@ -130,7 +145,7 @@ task<void> bucket_walk::finish_key(page& read, Piece& behind) {
     has_more = listed.truncated() && !listed.objects().empty();
     for (const auto& one : listed.objects()) {
       const auto is_of_key = one.key() == behind.after();
-      const auto is_old = one.modified_ms() <= *options_.as_of_ms;
+      const auto is_old = one.modified_ms() <= options_.rewind->to_ms();
       if (is_of_key && (kept.empty() || is_old || one.version() == 0)) *kept.Add() = one;
       behind.set_after_version(one.version());
       if (is_of_key && !is_old) continue;
@@ -159,7 +174,7 @@ Piece bucket_walk::settle(page& read) const {
     const auto has_uploads = piece.stage() == Piece::VERSIONS && options_.with_uploads;
     piece.set_stage(has_uploads ? Piece::UPLOADS : Piece::DONE);
     piece.clear_after();
-  } else if (piece.stage() == Piece::UPLOADS || holds_files_ || versions.empty()) {
+  } else if (piece.stage() == Piece::UPLOADS || holds_files_ || lists_pairs() || versions.empty()) {
     piece.set_after(std::max({piece.after(), listed.next_after(), listed.resume_after()}));
     piece.set_after_upload(listed.next_upload_id());
   } else {

@@ -24,8 +24,9 @@ struct walk_options {
   bool with_tags = false, with_uploads = true;
   milliseconds least_pause{1};
   /// For a rewind: versions have fingerprints, and each page ends with a key. Of a key that alone
-  /// fills a page, it has only the newest version, the null version and the one of this time.
-  std::optional<std::int64_t> as_of_ms{};
+  /// fills a page, it has only the newest version, the null version and the one of that time.
+  /// With the history or a snapshot, keys are listed in pairs (ListObjects.changed_after_ms).
+  std::optional<Rewind> rewind{};
 };
 
 /// Returns the start of a walk with a piece for each partition of the bucket, or for a few of them.
@@ -71,6 +72,10 @@ private:
   task<void> run_piece(std::size_t index, const visitor& visit);
   v1::PartitionQuery question_for(const Piece& piece) const;
   task<v1::QueryReply> list(const v1::PartitionQuery& question);
+  task<v1::QueryReply> list_files(const v1::ListObjects& question, std::uint64_t snapshot);
+  bool lists_pairs() const {
+    return options_.rewind && options_.rewind->source() != Rewind::VERSIONS;
+  }
   /// Shortens the page to what belongs to it, and returns the piece as it is behind the page.
   Piece settle(page& read) const;
   task<void> finish_key(page& read, Piece& behind);

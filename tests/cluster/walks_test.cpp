@@ -1,9 +1,12 @@
 // Emptying, rewinds, shared pages and the inventory, in a split bucket whose nodes fail.
+#include "apps/backup/moment.hpp"
 #include "apps/testkit/faults/chaos.hpp"
 #include "apps/testkit/text.hpp"
 #include "tests/cluster/busy_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/backup_workload.hpp"
 #include "tests/trials/page_ledger.hpp"
+#include "tests/trials/undo/undo_trial.hpp"
 
 #include <boost/json.hpp>
 
@@ -32,7 +35,8 @@ protected:
 
   std::string must(const std::string& method, const std::string& key, const std::string& query = "",
                    const std::string& body = "", const std::vector<http::header>& headers = {}) {
-    const auto reply = cluster.call(through, method, "/walked/" + key, query, body, headers);
+    const auto reply =
+        cluster.call(through, method, "/" + bucket + "/" + key, query, body, headers);
     EXPECT_EQ(reply.status / 100, 2) << reply.body;
     return reply.body;
   }
@@ -48,7 +52,7 @@ protected:
   void split_at(const std::string& key) {
     v1::LayoutOrder split;
     split.set_action(v1::LayoutOrder::SPLIT);
-    split.set_bucket("walked");
+    split.set_bucket(bucket);
     split.set_key(key);
     ASSERT_EQ(cluster.order(through, split).refusal(), "");
   }
@@ -113,6 +117,7 @@ protected:
 
   virtual_cluster cluster{GetParam(), soon_swept()};
   node_id through = "a1";
+  std::string bucket = "walked";
 };
 
 TEST_P(BucketWalks, EmptyingOutlastsItsNodeAndLeavesOnlyWhatItMust) {
@@ -260,7 +265,7 @@ TEST_P(OneBucketWalk, EmptyingSparesAnObjectThatIsReplacedAfterItWasListed) {
   ASSERT_EQ(cluster.call(through, "POST", "/plain", "dunlin-empty=").status, 200);
   while (status("HEAD", "100") == 200)
     cluster.time().run_for(1ms);
-  ASSERT_EQ(status("PUT", "999", "new"), 200);
+  ASSERT_EQ(status("PUT", "999"), 200);
   ASSERT_EQ(status("HEAD", "998"), 200) << "the walk has already passed";
   cluster.time().run_for(10s);
   EXPECT_EQ(status("HEAD", "998"), 404);
@@ -289,7 +294,46 @@ TEST_P(OneBucketWalk, ACancelledOrderIsNotTakenOver) {
   EXPECT_EQ(inventory().size(), 100U);
 }
 
+TEST_P(OneBucketWalk, TheHistoryBringsBackABucketWithoutVersions) {
+  bucket = "plain";
+  must("PUT", "");
+  const auto refusal = [&](const std::string& time) {
+    return cluster.call(through, "POST", "/plain", "dunlin-rewind=&to=" + time).body;
+  };
+  const std::string paged(20'000, '.');
+  for (int index = 0; index < 1200; ++index)
+    must("PUT", std::to_string(index), "", index % 100 == 0 ? paged : "small");
+  const auto too_early = pause_writes();
+  EXPECT_THAT(refusal(too_early), testing::HasSubstr("history does not reach"));
+  virtual_surroundings around(cluster);
+  backup::moment{around}.keep_history(1h);
+  EXPECT_THAT(refusal(too_early), testing::HasSubstr("history does not reach"));
+  must("PUT", "last", "", "small");
+  const auto past = contents();
+  const auto then = pause_writes();
+  must("PUT", "1", "tagging=", "<Tagging><TagSet></TagSet></Tagging>");
+  for (int index = 0; index < 1200; ++index)
+    must(index % 3 == 0 ? "DELETE" : "PUT", std::to_string(index));
+  must("PUT", "note", "", paged);
+  split_at("5");
+  cluster.time().run_for(20s);
+  const auto pages = stored_pages();
+  must("POST", "", "dunlin-rewind=&to=" + then);
+  const auto progress = await_end("dunlin-rewind=");
+  EXPECT_EQ(progress.at("restored"), 1200) << progress;
+  EXPECT_EQ(stored_pages(), pages);
+  backup::moment{around}.keep_history(0s);
+  EXPECT_THAT(check_collected(cluster, 60s), testing::IsEmpty());
+  EXPECT_TRUE(contents() == past);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, OneBucketWalk, testing::Values(11204));
+
+TEST(UndoTrial, PassesForEachKindOfBucket) {
+  for (const auto first = seeds(1).front(); const auto seed : {first, first + 1, first + 2})
+    EXPECT_THAT(run_undo_trial({.seed = seed}).failures, testing::IsEmpty())
+        << "dunlin-soak --undo --seed " << seed;
+}
 
 }  // namespace
 }  // namespace dunlin::testkit

@@ -14,7 +14,7 @@ from tests.support.cluster import BINARY, wait_for  # noqa: E402
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 DU, INVENTORY, EMPTY = re.findall(r"```sh\n(.*?)```", (DOCS / "buckets.md").read_text(), re.S)
-PLAN, REWIND = re.findall(r"```sh\n(.*?)```", (DOCS / "rewind.md").read_text(), re.S)
+PLAN, REWIND, FILES, HISTORY = re.findall(r"```sh\n(.*?)```", (DOCS / "rewind.md").read_text(), re.S)
 ODD_KEYS = ["=1+1", "007", 'a,"b"', "line\nbreak", "ü ☃ +%"]
 
 
@@ -60,7 +60,7 @@ class Contents(Served):
     def test_the_manual_of_the_rewind(self):
         before = self.shell("date -u +%FT%T.%3NZ").strip()
         self.put("2027/unversioned")
-        self.assertIn("has no versions", self.shell(PLAN, code=1))
+        self.assertIn("has no versions", self.shell(f"dunlin bucket rewind photos --to {before}", code=1))
         self.s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
         self.assertIn("was created later", self.shell(REWIND, code=1))
         self.assertIn("do not reach back", self.shell(f"dunlin bucket rewind photos --to {before} --plan", code=1))
@@ -82,6 +82,19 @@ class Contents(Served):
         self.shell(re.sub(r"--to \S+", re.search(r"--to \S+", done)[0], REWIND))
         self.assertEqual(self.keys(), ruined)
 
+    def test_the_manual_of_the_rewind_without_versions(self):
+        self.shell(HISTORY)
+        self.shell("dunlin bucket create home --files")
+        for bucket in "photos", "home":
+            self.put("2027/good", bucket=bucket)
+        self.shell("dunlin snapshot create home nightly-0412")
+        then = self.shell("date -u +%FT%T.%3NZ").strip()
+        for bucket in "photos", "home":
+            self.s3.delete_object(Bucket=bucket, Key="2027/good")
+            self.put("2027/note", bucket=bucket)
+        self.shell(re.sub(r"--to \S+", "--to " + then, REWIND) + FILES)
+        self.assertEqual((self.keys(), self.keys("home")), (["2027/good"], ["2027/good"]))
+
     def test_a_file_bucket_loses_its_directories_too(self):
         self.shell("dunlin bucket create home --files")
         for key in "a/", "a/b/", "a/b/c/":
@@ -94,7 +107,7 @@ class Contents(Served):
         self.put("own/a", "own/kept", "other")
         iam = self.client("iam")
         iam.create_user(UserName="ada")
-        for name, text in (("list", document("s3:ListBucket")), ("read", document("s3:GetObject")),
+        for name, text in (("list", document("s3:ListBucket")), 
                            ("own", document("s3:DeleteObject", "arn:aws:s3:::photos/own/*")),
                            ("kept", document("s3:DeleteObject", "arn:aws:s3:::photos/own/kept", "Deny"))):
             iam.put_user_policy(UserName="ada", PolicyName=name, PolicyDocument=text)

@@ -56,6 +56,29 @@ class Snapshots(Mounted):
         self.assertIn("has no snapshots", self.snapshot("list"))
         self.check_commands()
 
+    def test_linux_clones_a_gibibyte_and_gets_a_tree_back_by_a_rewind(self):
+        def stored():
+            return sum(one.stat().st_blocks * 512 for one in pathlib.Path(self.cluster.folder).rglob("*.extent"))
+
+        def after_sign(name, action):
+            self.await_sign(guest, name)
+            result = action()
+            (self.share / f"{name}.done").touch()
+            return result
+
+        def prepare():
+            self.snapshot("create", "good")
+            return stored()
+
+        self.s3.put_object(Bucket="home", Key="big", Body=content("big", 1 << 22) * 256)
+        guest = self.boot("rewind.sh", "sh", options="vers=4.2,actimeo=0")
+        before = after_sign("written", prepare)
+        self.assertGreater(before, 1 << 30)
+        self.assertEqual(after_sign("cloned", stored), before)
+        printed = after_sign("ruined", lambda: self.bucket("rewind", "home", "--prefix", "tree/", "--to-snapshot", "good"))
+        self.assertIn("--to-snapshot before-rewind-", printed)
+        self.assertIn("rewound", self.output(guest))
+
     def check_commands(self):
         self.snapshot("create", "weekly", "--keep-for", "7d")
         self.assertIn("exists already", self.snapshot("create", "weekly", code=1))

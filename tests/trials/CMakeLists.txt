@@ -8,7 +8,7 @@ dunlin_library(trials NODE COLD
     files/snapshot_checks.cpp files/snapshot_workload.cpp
     files/delegation_workload.cpp files/index_races.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
-    damage/damage_trial.cpp damage/damage_world.cpp
+    damage/damage_trial.cpp damage/damage_world.cpp undo/undo_trial.cpp undo/undo_writer.cpp
     events/event_ledger.cpp events/event_workload.cpp
     watches/virtual_cache.cpp watches/watch_scenes.cpp watches/watch_workload.cpp
     lease_scenes/cluster_scripts.cpp lease_scenes/lease_scenes.cpp lease_scenes/lease_stage.cpp leases/lease_workload.cpp leases/quiet_files.cpp leases/quiet_items.cpp lease_scenes/standby_scripts.cpp

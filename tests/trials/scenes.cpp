@@ -10,6 +10,7 @@
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/separate_trial.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
+#include "tests/trials/undo/undo_trial.hpp"
 #include "tests/trials/watches/watch_workload.hpp"
 
 namespace dunlin::testkit {
@@ -41,6 +42,7 @@ findings run_opening_trials(std::uint64_t seed) {
   if (seed % regions_every == 0) add(run_region_trial({.seed = seed}));
   if (seed % regions_every == regions_every / 2) add(run_tenant_trial({.seed = seed}));
   if (seed % regions_every == regions_every / 4) add(run_damage_trial({.seed = seed}));
+  if (seed % regions_every == regions_every * 3 / 4) add(run_undo_trial({.seed = seed}));
   return found;
 }
 

@@ -13,6 +13,7 @@
 #include "tests/trials/status_check.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/trial_checks.hpp"
+#include "tests/trials/undo/undo_trial.hpp"
 
 #include <caf/actor_registry.hpp>
 
@@ -348,6 +349,7 @@ trial_report run_trial(const trial_options& what) {
   if (what.regions) return run_region_trial(what);
   if (what.tenants) return run_tenant_trial(what);
   if (what.damage) return run_damage_trial(what);
+  if (what.undo) return run_undo_trial(what);
   if (what.scenes) return run_scenes_alone(what.seed);
   trial one(what);
   try {

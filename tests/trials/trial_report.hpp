@@ -18,6 +18,7 @@ struct trial_options {
   bool regions = false;
   bool tenants = false;  ///< the same for the trial with tenants and a pool
   bool damage = false;   ///< the same for the trial that loses objects
+  bool undo = false;     ///< the same for the trial that copies, rewinds and empties
   bool scenes = false;   ///< the same for the short scripted scenes that begin each trial
 };
 

@@ -107,6 +107,18 @@ void allocate(transaction& tx, const Command& command, Reply& reply) {
   store_contents(tx, command, file);
 }
 
+void clone_file(transaction& tx, const Command& command, Reply& reply) {
+  const auto& order = command.clone();
+  if (order.use() == Command::Clone::INTO_DRAFT) return change_draft(tx, command, reply);
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  begin_contents(tx, command, file);
+  reply.set_offset(clone_cells(tx, file, order));
+  if (reply.offset() < order.length() && order.use() == Command::Clone::WHOLE)
+    reply.set_error(ERR_UNFINISHED);
+  if (command.caller().uid() != 0) drop_privileges(file);
+  store_contents(tx, command, file);
+}
+
 void deallocate(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
   begin_contents(tx, command, file);

@@ -40,27 +40,6 @@ void cut_cell(transaction& tx, Inode& file, std::uint64_t index, std::uint32_t l
   edit.store();
 }
 
-void punch_cell(transaction& tx, Inode& file, std::uint64_t index, const slice& hole) {
-  cell_editor edit(tx, file, index);
-  const auto before = std::exchange(edit.cell, {});
-  for (const auto& one : before.slices()) {
-    const auto kept = edit.cell.slices_size();
-    if (one.offset() < hole.offset())
-      (*edit.cell.add_slices() = one)
-          .set_length(std::min(one.length(), hole.offset() - one.offset()));
-    if (end_of(one) > end_of(hole)) {
-      auto& tail = *edit.cell.add_slices() = one;
-      tail.set_offset(std::max(one.offset(), end_of(hole)));
-      tail.set_length(end_of(one) - tail.offset());
-      tail.set_segment_offset(one.segment_offset() + tail.offset() - one.offset());
-    }
-    if (const auto step = edit.cell.slices_size() - kept - 1; step != 0)
-      count_slices(tx, file, one.segment(), step);
-  }
-  require_room_in(tx, edit.cell, index);
-  edit.store();
-}
-
 bool has_write_since(const WriteLog& log, std::uint64_t tick, std::uint64_t first,
                      std::uint64_t last) {
   return std::ranges::any_of(log.writes(), [&](const WriteLog::Write& one) {
@@ -138,6 +117,7 @@ std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::u
     v1::ModuleRecord record;
     auto segment = in.get(rows::segment.beside(file.number()) / one->segment(), &record);
     piece.mutable_pages()->Swap(record.mutable_pages());
+    piece.mutable_pages()->clear_loan();
     require(segment.has_value(), ERR_IO);  // a damaged backup was restored without it
     if (segment->has_body()) {
       piece.mutable_body()->Swap(segment->mutable_body());
@@ -245,6 +225,30 @@ void resize(transaction& tx, Inode& file, std::uint64_t size) {
   trim(tx, file);
 }
 
+void punch_cell(transaction& tx, Inode& file, std::uint64_t index, std::uint64_t offset,
+                std::uint64_t end) {
+  slice hole;
+  place_slice(hole, index, offset, end);
+  cell_editor edit(tx, file, index);
+  const auto before = std::exchange(edit.cell, {});
+  for (const auto& one : before.slices()) {
+    const auto kept = edit.cell.slices_size();
+    if (one.offset() < hole.offset())
+      (*edit.cell.add_slices() = one)
+          .set_length(std::min(one.length(), hole.offset() - one.offset()));
+    if (end_of(one) > end_of(hole)) {
+      auto& tail = *edit.cell.add_slices() = one;
+      tail.set_offset(std::max(one.offset(), end_of(hole)));
+      tail.set_length(end_of(one) - tail.offset());
+      tail.set_segment_offset(one.segment_offset() + tail.offset() - one.offset());
+    }
+    if (const auto step = edit.cell.slices_size() - kept - 1; step != 0)
+      count_slices(tx, file, one.segment(), step);
+  }
+  require_room_in(tx, edit.cell, index);
+  edit.store();
+}
+
 bool punch_hole(transaction& tx, Inode& file, const Range& bytes) {
   if (bytes.first() >= file.size() || bytes.last() < bytes.first()) return true;
   const auto end = std::min(bytes.last(), file.size() - 1) + 1;
@@ -255,9 +259,7 @@ bool punch_hole(transaction& tx, Inode& file, const Range& bytes) {
   for (const auto& one : tx.scan(rows::cell / file.number(), cells, keys::number(first))) {
     if (one.number() > last) break;
     if (tx.size() >= batch_rows) return false;
-    slice hole;
-    place_slice(hole, one.number(), bytes.first(), end);
-    punch_cell(tx, file, one.number(), hole);
+    punch_cell(tx, file, one.number(), bytes.first(), end);
   }
   return true;
 }

@@ -31,6 +31,12 @@ bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::ui
 
 void resize(transaction& tx, Inode& file, std::uint64_t size);
 
+/// Returns how many of the bytes it has cloned. It is in clones.cpp.
+std::uint64_t clone_cells(transaction& tx, Inode& file, const Command::Clone& order);
+
+/// Takes those of the file's bytes from `offset` to `end` out of a cell that lie in it.
+void punch_cell(transaction& tx, Inode& file, std::uint64_t index, std::uint64_t offset,
+                std::uint64_t end);
 /// Makes a batch of the bytes a hole. Returns whether none is left.
 bool punch_hole(transaction& tx, Inode& file, const Range& bytes);
 /// Finds the next hole or data. With Reply.more, the search must go on from Reply.offset.

@@ -47,8 +47,12 @@ public:
     life.set_after_snapshot(epoch_.newest());
     // Protobuf merges appended fields, which spares a copy of the body.
     if (change && !live) change->mutable_payload()->append(life.SerializeAsString());
-    if (change || !live) return;
+    if (!live) return;
     auto segment = machine::context::parse<Segment>(live->payload());
+    if (change && segment.slices() == 0 &&
+        machine::context::parse<Segment>(change->payload()).slices() > 0)
+      revive_segment(id, bytes_of_segment(segment, *live));
+    if (change) return;
     if (segment.slices() == 0 || segment.after_snapshot() >= epoch_.newest()) return;
     if (live->has_pages() && planted<"snapshot_pages_freed">()) return;
     DUNLIN_REACHED("files.segment_kept_for_snapshot");
@@ -63,7 +67,8 @@ public:
 
   void add_to(machine::row_changes& changes) {
     changes.merge(added_);
-    if (kept_segments_.empty()) return;
+    if (list_) changes[{tables::epochs, std::string(epoch_list_suffix)}] = record_with(*list_);
+    if (kept_segments_.empty() && !list_) return;
     changes[{tables::epochs, std::string(epoch_suffix)}] = record_with(epoch_);
     // Borrowed pages go back to their lender only when the segment is swept.
     std::erase_if(changes, [&](const auto& one) {
@@ -78,8 +83,22 @@ private:
     return {tables::former_rows, name.stored()};
   }
 
+  /// A clone from a snapshot has given a kept segment to the live tree again.
+  void revive_segment(const std::string& id, std::uint64_t bytes) {
+    DUNLIN_REACHED("files.segment_revived");
+    if (!list_) list_ = epoch_list_in(shard_);
+    *list_->mutable_held_bytes()->rbegin() += epoch_.held_bytes();
+    epoch_.clear_held_bytes();
+    for (const auto& one : former_rows_from(shard_, tables::segments, id, 0)) {
+      added_[place_of(one.name)];
+      auto& held = list_->mutable_held_bytes()->at(position_up_to(*list_, one.name.epoch));
+      held -= std::min(held, bytes);
+    }
+  }
+
   const machine::module_reader& shard_;
   Epoch epoch_;
+  std::optional<EpochList> list_;  ///< if it changes
   machine::row_changes added_;
   std::set<std::string> kept_segments_;
 };

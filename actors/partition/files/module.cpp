@@ -106,6 +106,8 @@ void run_command(transaction& tx, const Command& command, Reply& reply) {
     case Command::kSetXattr: return set_xattr(tx, command, reply);
     case Command::kAllocate: return allocate(tx, command, reply);
     case Command::kDeallocate: return deallocate(tx, command, reply);
+    case Command::kClone: return clone_file(tx, command, reply);
+    case Command::kRestore: return restore_path(tx, command, reply);
     case Command::kExtendDraft:
     case Command::kDropDraft: return change_draft(tx, command, reply);
     case Command::kForgetDebts: return forget_debts(tx, command);
@@ -154,6 +156,7 @@ void run_query(const view& in, const Query& query, Reply& reply) {
     case Query::kQuotas: return list_quotas(in, query, reply);
     case Query::kPath: return reply.set_target(path_of_directory(in, query.inode()));
     case Query::kListFile: return list_file(in, query, reply);
+    case Query::kDescribe: return describe_path(in, query.describe(), reply);
     case Query::kPlan:
     case Query::kBatch:
     case Query::BODY_NOT_SET: throw refusal{ERR_INVAL};

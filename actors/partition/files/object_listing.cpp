@@ -61,13 +61,16 @@ private:
   }
 
   void visit(const Entry& entry, const std::string& key, std::int64_t moved_ms) {
-    const auto is_key = key.size() <= machine::key_bytes_max && is_utf8(entry.name());
+    const auto lists_all = wish_.with_fingerprints();
+    const auto is_key =
+        key.size() <= machine::key_bytes_max && (lists_all || is_utf8(entry.name()));
     if (key >= from_) {
       ended_ = !key.starts_with(wish_.prefix());
       if (ended_) return;
       from_ = key + '\0';
       if (visited_ == 0) first_bytes_ = std::min(in_.source().noted_bytes(), 2 * carried_bytes_max);
-      if (is_key && !rows_.attempt([&] { list(entry, key, moved_ms); })) take_room(key);
+      if ((is_key || lists_all) && !rows_.attempt([&] { list(entry, key, moved_ms); }))
+        take_room(key);
       last_visited_ = key;
       if (!ended_ && (++visited_ >= visited_entries_max ||
                       in_.source().noted_bytes() > first_bytes_ + carried_bytes_max))
@@ -85,6 +88,7 @@ private:
     // The file was replaced or removed after its entry was read, so the next page begins with it.
     in_.require_consistent(file || visited_ > 0);
     if (!file) return end_early();
+    if (wish_.with_fingerprints()) return list_fingerprint(key, *file);
     const auto object = as_object(in_, *file);
     if (!object && !entry.directory()) return;
     if (cut == key.npos) {
@@ -96,6 +100,16 @@ private:
     const auto common = key.substr(0, cut + delimiter.size());
     if (common > wish_.after() && take_room(common)) reply_.add_common_prefixes(common);
     from_ = keys::after_prefix(common);
+  }
+
+  /// A directory whose path is too long is not entered, so it has no fingerprint.
+  void list_fingerprint(const std::string& key, const Inode& file) {
+    v1::ListedObject item;
+    item.set_key(key);
+    item.set_size(file.size());
+    if (key.size() <= machine::key_bytes_max || file.type() != DIRECTORY)
+      item.set_fingerprint(fingerprint_of(in_, file));
+    if (take_room(key)) *reply_.add_objects() = std::move(item);
   }
 
   bool take_room(const std::string& key) {

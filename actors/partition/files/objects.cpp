@@ -2,6 +2,7 @@
 #include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 #include "actors/partition/files/uploads.hpp"
+#include "actors/partition/files/walked_path.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "messages/clock_jump.hpp"
 #include "messages/files/lifecycle.hpp"
@@ -16,46 +17,6 @@ namespace {
 
 /// A transaction across partitions removes at most this many names for one key.
 constexpr std::size_t chained_removals_max = 32;
-
-/// The part of a key's path that exists. Only its end is locked, so a change may follow a directory
-/// that is being renamed, as it does in POSIX.
-struct walked_path {
-  walked_path(const view& in, const std::string& key)
-      : names(components_of(key)), wants_directory(key.ends_with('/')) {
-    for (const auto& name : names) {
-      const unlocked_reads unlocked(in, entries.size() + 1 < names.size());
-      auto entry = find_entry(in, directory_of(entries.size()), name);
-      if (!entry) break;
-      moved_ms = std::max(moved_ms, entry->moved_ms());
-      entries.push_back(std::move(*entry));
-    }
-    if (entries.size() + 1 < names.size())
-      in.require_consistent(!find_entry(in, directory_of(entries.size()), names[entries.size()]));
-    if (!is_whole() || entries.back().directory() != wants_directory) return;
-    file = in.named_inode(entries.back().number());
-    object = as_object(in, file);
-  }
-
-  bool is_whole() const { return !names.empty() && entries.size() == names.size(); }
-  std::uint64_t directory_of(std::size_t position) const {
-    return position == 0 ? root_inode : entries[position - 1].number();
-  }
-
-  void require_condition(const v1::Precondition& wish) const {
-    std::optional<machine::current_object> current;
-    if (object) current.emplace().record = *object;
-    const auto code = machine::check(wish, current);
-    require(code != machine::status::NO_SUCH_KEY, ERR_NOENT);
-    require(code == machine::status::OK, ERR_PRECONDITION);
-  }
-
-  std::vector<std::string> names;
-  bool wants_directory;
-  std::vector<Entry> entries;
-  std::int64_t moved_ms = 0;  ///< the last rename of one of its directories
-  Inode file;
-  std::optional<v1::ObjectRecord> object;
-};
 
 /// Returns the directory of the path's last name.
 Inode make_parents(transaction& tx, const walked_path& path) {
@@ -75,11 +36,8 @@ Inode make_parents(transaction& tx, const walked_path& path) {
 Inode inode_to_put(transaction& tx, const Command& command, const walked_path& path,
                    const Inode& directory) {
   if (command.draft() != 0) {
-    auto file = tx.inode(command.draft());
-    require(file.draft() && !path.wants_directory, ERR_STALE);
-    file.clear_draft();
-    tx.erase(rows::chore_of(file.number()));
-    return file;
+    require(!path.wants_directory, ERR_STALE);
+    return take_draft(tx, command.draft());
   }
   // Pages name their shard before the file exists.
   const auto is_chosen =
@@ -87,12 +45,6 @@ Inode inode_to_put(transaction& tx, const Command& command, const walked_path& p
   return new_inode(
       tx, path.wants_directory ? DIRECTORY : REGULAR,
       is_chosen ? tx.tuning().shard() : shard_of_entry(tx, directory.number(), path.names.back()));
-}
-
-/// The stored tick says for which contents the ETag and the checksum hold.
-void store_record(transaction& tx, const Inode& file, v1::ObjectRecord record) {
-  record.set_tick(file.content_tick());
-  tx.put(rows::object / file.number(), record);
 }
 
 /// An idle partition knows no recent time, so a plan takes every file of a rule for due.
@@ -259,13 +211,14 @@ void change_draft(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() =
       is_new ? new_inode(tx, REGULAR, shard) : tx.inode(command.inode());
   require(is_new || file.draft(), ERR_STALE);
-  file.set_draft(command.has_extend_draft());
+  file.set_draft(!command.has_drop_draft());
   // The quota has counted the lender's bytes already.
   tx.obeys_quota = command.data().empty();
   for (const auto& one : command.data()) {
     require(one.has_lender() && one.pages().runs_size() == 1, ERR_INVAL);
     write_segment(tx, file, file.size(), one);
   }
+  if (command.has_clone()) reply.set_offset(clone_cells(tx, file, command.clone()));
   tx.touch(file);
   tx.put(rows::chore_of(file.number()), {});
   if (!file.draft()) tidy(tx, file.number());

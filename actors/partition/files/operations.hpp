@@ -21,8 +21,18 @@ void set_attributes(transaction& tx, const Command& command, Reply& reply);
 void write_file(transaction& tx, const Command& command, Reply& reply);
 void allocate(transaction& tx, const Command& command, Reply& reply);
 void deallocate(transaction& tx, const Command& command, Reply& reply);
+void clone_file(transaction& tx, const Command& command, Reply& reply);
+
+// restoring.cpp
+/// Is never 0, and equal for files that a rewind need not tell apart.
+std::uint64_t fingerprint_of(const view& in, const Inode& file);
+void describe_path(const view& in, const std::string& key, Reply& reply);
+void restore_path(transaction& tx, const Command& command, Reply& reply);
 
 // xattrs.cpp
+Xattrs xattrs_of(const view& in, const Inode& file);
+/// The caller stores the inode.
+void store_xattrs(transaction& tx, Inode& file, const Xattrs& stored);
 void set_xattr(transaction& tx, const Command& command, Reply& reply);
 void count_xattrs(transaction& tx, std::uint64_t inode);
 void get_xattrs(const view& in, const Query& query, Reply& reply);

@@ -39,6 +39,8 @@ space_effect effect_on_files(const machine::module_reader& stored, const Command
     case Command::kRemoveObjects:
     case Command::kDeallocate: return effect_of_removing(stored, command);
     case Command::kSet: return command.set().has_acl() ? adds : effect_of_removing(stored, command);
+    case Command::kRestore:
+      return command.restore().has_wanted() ? adds : effect_of_removing(stored, command);
     case Command::kOpen:
       if (creates_file(stored, command)) return adds;
       return command.open().create().has_size() ? effect_of_removing(stored, command) : frees;

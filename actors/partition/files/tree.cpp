@@ -37,6 +37,14 @@ Inode new_inode(transaction& tx, Type type, std::uint32_t shard) {
   return made;
 }
 
+Inode take_draft(transaction& tx, std::uint64_t number) {
+  auto file = tx.inode(number);
+  require(file.draft(), ERR_STALE);
+  file.clear_draft();
+  tx.erase(rows::chore_of(number));
+  return file;
+}
+
 void add_entry(transaction& tx, std::uint64_t directory, const std::string& name, Inode& file) {
   require_unreserved(tx, name);
   const auto hash = cookie_of(name);

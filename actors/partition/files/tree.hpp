@@ -12,6 +12,8 @@ std::uint32_t shard_of_entry(const view& in, std::uint64_t directory, std::strin
 
 /// Returns an inode that is not stored yet.
 Inode new_inode(transaction& tx, Type type, std::uint32_t shard);
+/// Returns a draft as a file for add_entry().
+Inode take_draft(transaction& tx, std::uint64_t number);
 
 /// Stores the file under a name that is free, and gives it the directory's quota.
 void add_entry(transaction& tx, std::uint64_t directory, const std::string& name, Inode& file);

@@ -6,7 +6,7 @@ namespace dunlin::files {
 
 static constexpr std::size_t xattr_bytes_max = 60U << 10U;
 
-static Xattrs xattrs_of(const view& in, const Inode& file) {
+Xattrs xattrs_of(const view& in, const Inode& file) {
   return file.has_xattrs() ? in.get(rows::xattrs / file.number()).value_or(Xattrs()) : Xattrs();
 }
 
@@ -15,6 +15,13 @@ static std::uint32_t bytes_in(const Xattrs& stored, const Acl& its) {
   for (const auto& one : stored.all())
     sum += one.name().size() + one.value().size();
   return static_cast<std::uint32_t>(sum);
+}
+
+void store_xattrs(transaction& tx, Inode& file, const Xattrs& stored) {
+  stored.all().empty() ? tx.erase(rows::xattrs / file.number())
+                       : tx.put(rows::xattrs / file.number(), stored);
+  file.set_has_xattrs(!stored.all().empty());
+  if (tx.has_rules_of_22()) file.set_xattr_bytes(bytes_in(stored, file.acl()));
 }
 
 void set_xattr(transaction& tx, const Command& command, Reply& reply) {
@@ -34,12 +41,9 @@ void set_xattr(transaction& tx, const Command& command, Reply& reply) {
   else if (old != all.end())
     all.erase(old);
   require(stored.ByteSizeLong() <= xattr_bytes_max, ERR_XATTR2BIG);
-  all.empty() ? tx.erase(rows::xattrs / file.number())
-              : tx.put(rows::xattrs / file.number(), stored);
-  file.set_has_xattrs(!all.empty());
+  store_xattrs(tx, file, stored);
   // Attributes that are not counted yet can be removed from a full bucket too.
   tx.obeys_quota = wish.xattr().has_value();
-  if (tx.has_rules_of_22()) file.set_xattr_bytes(bytes_in(stored, file.acl()));
   reply.mutable_directory()->set_before(file.change());
   tx.touch(file);
   reply.mutable_directory()->set_after(file.change());

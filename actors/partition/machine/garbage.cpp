@@ -276,6 +276,28 @@ static bool is_kept_for_backup(const context& at, std::uint64_t buried_at) {
          !planted(bug::page_freed_under_backup);
 }
 
+/// A handover leaves garbage with both partitions. Only its owner knows what a rewind has revived.
+static bool is_foreign(const context& at, const v1::GarbageRecord& row) {
+  return has_rules_of_23(at.state) &&
+         at.owns_place(row.item().bucket_id(), row.item().key()) == status::WRONG_PARTITION;
+}
+
+/// A row without anything to free is listed as an empty debt, which the collector only forgets.
+static void omit_revived(const context& at, v1::GarbageRecord& row) {
+  auto& runs = *row.mutable_layout()->mutable_runs();
+  if (runs.empty() || classes::is_external(runs[0].replica_set())) return;
+  const auto is_revived = [&](const v1::PageRun& run) {
+    return !row.has_debt() && !planted<"revived_pages_freed">() &&
+           !shared_pages(at, row.item(), run).runs().empty();
+  };
+  auto stand_in = runs[0];
+  runs.erase(std::remove_if(runs.begin(), runs.end(), is_revived), runs.end());
+  if (!runs.empty() && !is_foreign(at, row)) return;
+  runs.Clear();
+  (*runs.Add() = std::move(stand_in)).set_replica_set(classes::no_set);
+  row.mutable_debt()->Clear();
+}
+
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply) {
   const auto wanted = static_cast<int>(std::min(query.items_max(), items_max));
   std::size_t bytes = 0;
@@ -286,6 +308,8 @@ status::Status answer(const context& at, const v1::ListGarbage& query, v1::Query
                   auto row = context::parse<v1::GarbageRecord>(value);
                   row.set_since_ms(at.believed(row.since_ms()));
                   if (history_needs(at, row.since_ms())) return false;
+                  if (at.state.ranges().part() != v1::RangeState::NONE && is_foreign(at, row))
+                    return false;
                   bytes += value.size();
                   const int listed = reply.garbage_size();
                   reply.set_truncated(listed == wanted || (listed > 0 && bytes > reply_bytes_max));
@@ -293,6 +317,8 @@ status::Status answer(const context& at, const v1::ListGarbage& query, v1::Query
                   *reply.add_garbage() = std::move(row);
                   return true;
                 });
+  for (auto& row : *reply.mutable_garbage())
+    omit_revived(at, row);
   return status::OK;
 }
 

@@ -85,6 +85,8 @@ void age_history(context& at, std::size_t added) {
   if (!at.state.has_history()) return;
   auto& history = *at.state.mutable_history();
   const auto now_ms = unjumped_time_ms(at.state);
+  if (history.indexed_ms() == 0 ? has_rules_of_23(at.state) : history.indexed_ms() > now_ms)
+    history.set_indexed_ms(now_ms);
   if (history.since_ms() == 0) {
     // What a wrong clock has stamped would be undone in the wrong order. A giver's may still come.
     if (drop_entries(at, now_ms + 1, INT64_MAX, undo_rows_at_once) &&
@@ -135,6 +137,8 @@ void take_history(context& at, const v1::RangePage& page) {
   const auto is_sound = own.since_ms() > 0 && given.since_ms() > 0;
   own.set_keep_ms(std::min(own.keep_ms(), given.keep_ms()));
   own.set_since_ms(is_sound ? std::max(own.since_ms(), given.since_ms()) : 0);
+  const auto is_indexed = own.indexed_ms() > 0 && given.indexed_ms() > 0;
+  own.set_indexed_ms(is_indexed ? std::max(own.indexed_ms(), given.indexed_ms()) : 0);
 }
 
 bool tidy_history(context& at, v1::RangeState& ranges) {

@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/past_objects.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/bucket_hash.hpp"
 #include "messages/subject.hpp"
@@ -148,7 +149,7 @@ v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) 
   return item;
 }
 
-static std::uint64_t fingerprint_of(const v1::ObjectRecord& record) {
+std::uint64_t fingerprint_of(const v1::ObjectRecord& record) {
   v1::ObjectRecord seen;
   seen.set_size(record.size());
   seen.set_etag(record.etag());
@@ -194,13 +195,14 @@ status::Status list_objects(const context& at, const v1::PartitionQuery& whole,
   const auto& query = whole.list_objects();
   const auto code = check(at, whole, query.prefix(), query.delimiter(), query.after());
   if (code != status::OK || (query.items_max() == 0 && whole.from_key().empty())) return code;
+  const auto from =
+      std::max(first_object(at, query), keys::key_prefix(query.bucket_id(), whole.from_key()));
+  if (query.changed_after_ms() != 0) return list_changes(at, query, from, reply);
   const bool has_versions = rules_of(at, query.bucket_id()).versioning() != v1::BucketRules::NEVER;
-  lister list(
-      at, table::objects,
-      {query.bucket_id(), query.prefix(), query.delimiter(), query.after(),
-       std::max(first_object(at, query), keys::key_prefix(query.bucket_id(), whole.from_key())),
-       std::min(query.items_max(), items_max), has_versions && !query.versions()},
-      reply);
+  lister list(at, table::objects,
+              {query.bucket_id(), query.prefix(), query.delimiter(), query.after(), from,
+               std::min(query.items_max(), items_max), has_versions && !query.versions()},
+              reply);
   list.run([&](const keys::tail& tail, std::string_view value) {
     const auto record = context::parse<v1::ObjectRecord>(value);
     auto& item = *reply.add_objects() = listed(tail.key, record);

@@ -5,6 +5,7 @@
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/pending_rows.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/shares.hpp"
 #include "messages/module_call.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -28,9 +29,14 @@ v1::Layout runs_not_in(const v1::Layout& all, const v1::Layout& others) {
   for (const auto& run : others.runs())
     known.insert(run.SerializeAsString());
   v1::Layout rest;
+  if (all.has_loan()) *rest.mutable_loan() = all.loan();
   for (const auto& run : all.runs())
     if (!known.contains(run.SerializeAsString())) *rest.add_runs() = run;
   return rest;
+}
+
+bool begins_loan(const v1::ModuleRecord& record) {
+  return record.pages().has_loan() && record.pages().loan().number() == 0;
 }
 
 usage usage_in(const table_spec& spec, const std::optional<v1::ModuleRecord>& record) {
@@ -103,6 +109,10 @@ status::Status module_writer::check(const checked_change& change) const {
   if (!record) return status::OK;
   if (change.suffix.size() > key_bytes_max || !small_enough(*record)) return status::INVALID;
   if (record->pages().runs().empty()) return status::OK;
+  if (record->pages().has_loan()) {
+    const auto expected = begins_loan(*record) ? "" : record->pages().SerializeAsString();
+    return change.former_pages.SerializeAsString() == expected ? status::OK : status::INVALID;
+  }
   if (!may_name_pages(change.spec, change.suffix, *record)) return status::INVALID;
   const auto added = runs_not_in(record->pages(), change.former_pages);
   for (const auto& run : added.runs())
@@ -114,10 +124,15 @@ status::Status module_writer::check(const checked_change& change) const {
 void module_writer::write(const checked_change& change) {
   const auto row = prefix_ + change.suffix;
   at_.next_tick();
-  if (change.record)
-    at_.put(change.spec.id, row, *change.record);
-  else
+  if (!change.record) {
     at_.store.erase(change.spec.id, row);
+  } else if (begins_loan(*change.record)) {
+    auto borrower = *change.record;
+    borrow(at_, *borrower.mutable_pages());
+    at_.put(change.spec.id, row, borrower);
+  } else {
+    at_.put(change.spec.id, row, *change.record);
+  }
   if (!change.former_pages.runs().empty())
     at_.bury(
         owner_of_row(change.spec.number(), bucket_id_, key_, change.suffix),

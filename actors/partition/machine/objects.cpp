@@ -4,6 +4,7 @@
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/past_objects.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -114,7 +115,11 @@ status::Status answer(const context& at, const v1::GetObject& query, v1::QueryRe
         queued_garbage(at, item_of(name.bucket_id, name.key)));
   }
   const bool named = query.has_version();
-  auto found = named ? find_version(at, name, query.version()) : find_newest(at, name);
+  const auto then_ms = query.as_of_ms();
+  if (then_ms != 0 && !shows_past(at, name.bucket_id, then_ms)) return status::NO_SUCH_VERSION;
+  auto found = then_ms != 0 ? find_past(at, name, then_ms)
+               : named      ? find_version(at, name, query.version())
+                            : find_newest(at, name);
   if (!found && at.sealed(name.bucket_id)) return status::SEALED;
   if (!found) return named ? status::NO_SUCH_VERSION : status::NO_SUCH_KEY;
   if (found->record.delete_marker()) {

@@ -156,7 +156,7 @@ void erase_some(context& at, table where, const std::string& from, std::size_t& 
     erase_row(at, where, row);
 }
 
-// Garbage stays with both: who frees it second frees nothing.
+// Garbage stays with both, until the collector forgets the rows of the other one.
 void tidy_range(context& at, v1::RangeState& ranges) {
   if (ranges.part() != v1::RangeState::NONE) ranges.set_untidy(true);
   ranges.set_part(v1::RangeState::NONE);

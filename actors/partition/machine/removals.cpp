@@ -20,12 +20,12 @@ static v1::Removal removal(status::Status code, bool marker = false, std::uint64
   return made;
 }
 
-v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
-                       const notifier& notes) {
-  const auto newest = find_newest(at, name);
+static v1::Removal remove_newest(context& at, object_name name,
+                                 const std::optional<current_object>& newest,
+                                 const v1::BucketRules& rules, const notifier& notes) {
   if (rules.versioning() == v1::BucketRules::NEVER) {
     if (!newest) return removal(status::OK);
-    drop_version(at, name, *newest);
+    drop_only_version(at, name, *newest);
     notes.report(at, notes.removal(false), name.key, newest->record);
     return removal(status::OK);
   }
@@ -34,6 +34,11 @@ v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rul
   const auto done = add_version(at, name, std::move(marker), newest, rules);
   notes.report(at, notes.removal(true), name.key, done.object());
   return removal(status::OK, true, done.version());
+}
+
+v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
+                       const notifier& notes) {
+  return remove_newest(at, name, find_newest(at, name), rules, notes);
 }
 
 // ---- keys ----
@@ -167,9 +172,10 @@ v1::CommandReply apply(context& at, const v1::RemoveVersions& command) {
       *answer.add_removals() = remove_version(at, name, one, notes);
       continue;
     }
-    const auto code = check(one.precondition(), as_object(find_newest(at, name)));
+    const auto newest = find_newest(at, name);
+    const auto code = check(one.precondition(), as_object(newest));
     *answer.add_removals() =
-        code == status::OK ? remove_key(at, name, rules, notes) : removal(code);
+        code == status::OK ? remove_newest(at, name, newest, rules, notes) : removal(code);
   }
   answer.set_tick(at.state.tick());
   return answer;

@@ -1,9 +1,13 @@
 #include "actors/partition/machine/shares.hpp"
 
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/past_objects.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/set_id.hpp"
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+
+#include <map>
 
 namespace dunlin::machine {
 
@@ -51,25 +55,44 @@ v1::Layout shared_pages_of_upload(const context& at, const v1::Item& upload) {
 
 /// Pages in an external store are not lent. Only a walk over the rows shows that a store is unused,
 /// and a copy could pass it unseen.
-static bool name_lender(const context& at, const v1::Item& holder, v1::Layout& pages) {
+bool name_lender(const context& at, const v1::Item& holder, v1::Layout& pages) {
   if (pages.runs().empty()) return true;
   if (!pages.has_loan()) *pages.mutable_loan()->mutable_lender() = holder;
+  pages.mutable_loan()->clear_number();
   return at.owns(holder.bucket_id(), pages.loan().lender().key()) == status::OK &&
          std::ranges::none_of(pages.runs(), classes::is_external, &v1::PageRun::replica_set);
+}
+
+/// Pages of the past may be garbage, which the history keeps. ListGarbage omits them once lent.
+static bool are_kept(const context& at, const std::vector<v1::PartRecord>& parts) {
+  std::map<std::string, std::function<bool(const v1::PageRun&)>> tests;
+  return std::ranges::all_of(parts, [&](const v1::PartRecord& one) {
+    if (one.layout().runs().empty()) return true;
+    const auto& lender = one.layout().loan().lender();
+    auto& is_named = tests[shares_of(lender)];
+    if (!is_named) is_named = naming_test(at, lender);
+    return std::ranges::all_of(one.layout().runs(), std::ref(is_named));
+  });
 }
 
 std::vector<v1::PartRecord> lendable_parts(const context& at, const std::string& bucket_id,
                                            const v1::CopySource& source) {
   if (at.owns(bucket_id, source.key()) != status::OK) return {};
-  const auto found = find_version(at, {bucket_id, source.key()}, source.version());
+  const object_name name{bucket_id, source.key()};
+  const auto then_ms = source.as_of_ms();
+  if (then_ms != 0 && !shows_past(at, bucket_id, then_ms)) return {};
+  const auto found =
+      then_ms != 0 ? find_past(at, name, then_ms) : find_version(at, name, source.version());
   if (!found || found->record.tick() != source.tick() || found->record.has_body()) return {};
   const auto& record = found->record;
   std::vector<v1::PartRecord> all;
   if (record.upload_id().empty()) {
     all.emplace_back().set_size(record.size());
     *all.back().mutable_layout() = record.layout();
+  } else if (const auto upload = keys::upload(bucket_id, source.key(), record.upload_id());
+             then_ms != 0) {
+    all = past_parts(at, upload, then_ms);
   } else {
-    const auto upload = keys::upload(bucket_id, source.key(), record.upload_id());
     each(at.store, table::parts, source.part() == 0 ? upload : keys::part(upload, source.part()),
          [&](std::string_view, std::string_view value) {
            all.push_back(context::parse<v1::PartRecord>(value));
@@ -79,7 +102,7 @@ std::vector<v1::PartRecord> lendable_parts(const context& at, const std::string&
   const auto holder = item_of(bucket_id, source.key(), record.upload_id());
   for (auto& one : all)
     if (!name_lender(at, holder, *one.mutable_layout()) || !small_enough(one)) return {};
-  return all;
+  return then_ms == 0 || are_kept(at, all) ? all : std::vector<v1::PartRecord>();
 }
 
 void borrow(context& at, v1::Layout& pages) {
@@ -89,7 +112,7 @@ void borrow(context& at, v1::Layout& pages) {
   for (const auto& run : pages.runs()) {
     v1::ModuleRecord row;
     row.set_payload(run.SerializeAsString());
-    at.put(share_table, share_row(pages.loan(), run), row);
+    if (!planted<"loan_not_stored">()) at.put(share_table, share_row(pages.loan(), run), row);
   }
 }
 
@@ -117,7 +140,7 @@ std::uint32_t end_shares(context& at, const google::protobuf::RepeatedPtrField<v
       at.store.erase(share_table, share_row(debt.loan(), run));
       if (!is_named(run)) *unused.add_runs() = run;
     }
-    at.bury(lender, unused);
+    if (!planted<"returned_pages_kept">()) at.bury(lender, unused);
     rows += debt.runs().size();
     ++done;
   }

@@ -20,7 +20,9 @@ v1::Layout shared_pages_of_upload(const context& at, const v1::Item& upload);
 /// parts counts as part 0. Empty: the source has changed, or this partition cannot lend its pages.
 std::vector<v1::PartRecord> lendable_parts(const context& at, const std::string& bucket_id,
                                            const v1::CopySource& source);
-/// Stores the loan of a layout from lendable_parts(), and gives it its number.
+/// Prepares a loan of the holder's pages. Returns whether this partition can lend them.
+bool name_lender(const context& at, const v1::Item& holder, v1::Layout& pages);
+/// Stores a prepared loan, and gives it its number.
 void borrow(context& at, v1::Layout& pages);
 
 /// Ends the first loans, and returns how many. A run that nothing names any more becomes garbage.

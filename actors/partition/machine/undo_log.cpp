@@ -11,7 +11,21 @@ namespace {
 constexpr char own_body_mark = '+';
 constexpr std::size_t undo_time_bytes = sizeof(std::uint64_t);
 
+std::optional<std::string> index_row(std::string_view row) {
+  const auto place = read_undo_row(row);
+  if (!place || (place->where != table::objects && place->where != table::parts)) return {};
+  const auto cut = place->key.size() -
+                   (place->where == table::objects ? sizeof(std::uint64_t) : sizeof(std::uint32_t));
+  return (undo_index(place->where, place->key.substr(0, cut)) +
+          keys::number(static_cast<std::uint64_t>(place->time_ms)))
+      .append(place->key.substr(cut));
+}
+
 }  // namespace
+
+std::string undo_index(table where, std::string_view rows) {
+  return (std::string("changed/") + static_cast<char>(where)).append(rows);
+}
 
 std::string undo_row(std::int64_t time_ms) {
   return std::string(undo_prefix) + keys::number(static_cast<std::uint64_t>(time_ms));
@@ -38,8 +52,14 @@ std::string undo_log::log(table where, std::string_view key) {
   if (below().get(table::meta, row)) return row;
   const auto value = below().get(where, key);
   below().put(table::meta, row, value ? '=' + *value : std::string{});
+  index(row, value ? "=" : "");
   ++count_;
   return row;
+}
+
+void undo_log::index(std::string_view row, std::string_view entry) {
+  if (const auto by_key = index_row(row); by_key && state_->history().indexed_ms() != 0)
+    below().put(table::meta, *by_key, entry.empty() ? "" : "=");
 }
 
 // Beside the entry, not in it: a body may be damaged on one replica, and entries are compared.
@@ -54,12 +74,15 @@ void undo_log::log_body(std::string_view key) {
 
 void undo_log::put(table where, std::string_view key, std::string_view value) {
   if (logs(where)) log(where, key);
+  if (where == table::meta) index(key, value);
   below().put(where, key, value);
 }
 
 void undo_log::erase(table where, std::string_view key) {
   if (logs(where)) log(where, key);
   if (where == table::bodies && logs(table::objects)) log_body(key);
+  if (const auto by_key = where == table::meta ? index_row(key) : std::nullopt)
+    below().erase(where, *by_key);
   below().erase(where, key);
 }
 

@@ -25,6 +25,11 @@ struct undo_place {
 /// None: it is no row of the log.
 std::optional<undo_place> read_undo_row(std::string_view row);
 
+/// The entries about objects and parts have a second row, by which a rewind finds them. It begins
+/// with this, where `rows` is the start of all rows of a key or an upload. The time and the rest of
+/// the row follow. Its value is empty if the row did not exist.
+std::string undo_index(table where, std::string_view rows);
+
 /// Whether table::bodies has the body of the version that was erased, under the entry's own row.
 bool has_own_body(std::string_view entry);
 
@@ -46,6 +51,7 @@ private:
   /// Answers the entry's row.
   std::string log(table where, std::string_view key);
   void log_body(std::string_view key);
+  void index(std::string_view row, std::string_view entry);
 
   const v1::PartitionState* state_ = nullptr;
   bool paused_ = true;

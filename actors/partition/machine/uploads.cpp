@@ -2,6 +2,7 @@
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/past_objects.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/shares.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -160,11 +161,13 @@ static bool exists(const context& at, const v1::ListParts& query, v1::QueryReply
 
 status::Status answer(const context& at, const v1::ListParts& query, v1::QueryReply& reply) {
   if (const auto code = owns_upload(at, query); code != status::OK) return code;
+  if (query.as_of_ms() != 0) return list_past_parts(at, query, reply);
   // A sweeper asks about the row of a module as about an upload with one part.
   const auto item = item_of(query.bucket_id(), query.key(), query.upload_id());
   if (auto pages = pages_of_row(at, item)) {
     // Overwritten files leave so much garbage that it would look like lost metadata.
     *reply.mutable_noncurrent_pages() = queued_garbage(at, item);
+    reply.mutable_noncurrent_pages()->MergeFrom(shared_pages_of_upload(at, item));
     auto& part = *reply.add_parts();
     part.set_number(1);
     *part.mutable_layout() = std::move(*pages);

@@ -300,6 +300,11 @@ void replace_pages(context& at, object_name name, current_object version, const 
   rewrite_version(at, name, std::move(version));
 }
 
+void drop_only_version(context& at, object_name name, const current_object& old) {
+  bury_version(at, name, old);
+  at.announce(at.next_tick(), cached::object, object_item(name.bucket_id, name.key));
+}
+
 void drop_version(context& at, object_name name, const current_object& old) {
   const bool was_newest = is_newest(at, name, old);
   bury_version(at, name, old);

@@ -29,6 +29,9 @@ std::optional<current_object> find_version(const context& at, object_name name,
 /// `newest`, unless it is a delete marker.
 std::optional<current_object> as_object(std::optional<current_object> newest);
 
+/// Computes ListedObject.fingerprint. It is in listing.cpp.
+std::uint64_t fingerprint_of(const v1::ObjectRecord& record);
+
 std::uint64_t place_of(const v1::ObjectRecord& record);
 /// Where the null version is or was; 0: there is none.
 std::uint64_t null_place_of(const v1::ObjectRecord& newest);
@@ -55,6 +58,8 @@ v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rul
 
 /// For good. If it was the newest, the one before it is the key's object again.
 void drop_version(context& at, object_name name, const current_object& old);
+/// The same, with fewer reads, in a bucket without versions.
+void drop_only_version(context& at, object_name name, const current_object& old);
 
 /// Stores a version that was changed, at a new tick; caches hear of the newest only.
 v1::CommandReply rewrite_version(context& at, object_name name, current_object changed,

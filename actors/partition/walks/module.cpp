@@ -85,13 +85,17 @@ status::Status count_last_turn(machine::module_writer& rows, Order saved) {
   return status::PRECONDITION_FAILED;
 }
 
+bool have_one_goal(const Rewind& a, const Rewind& b) {
+  return a.to_ms() == b.to_ms() && a.snapshot() == b.snapshot();
+}
+
 status::Status change_order(machine::module_writer& rows, const Command& command, Reply&) {
   if (!rows.partition().root()) return status::INVALID;
   const auto& given = command.order();
   auto running = find_order(rows, running_rows, given);
   if (command.action() == Command::START && !running) return start_order(rows, given);
   if (command.action() == Command::START)
-    return running->rewind().to_ms() == given.rewind().to_ms() ? status::OK : status::IN_USE;
+    return have_one_goal(running->rewind(), given.rewind()) ? status::OK : status::IN_USE;
   if (command.action() == Command::SAVE)
     return running && running->step() == given.step() ? store_order(rows, given)
                                                       : count_last_turn(rows, given);

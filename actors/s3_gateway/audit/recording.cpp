@@ -105,7 +105,8 @@ bool asks_for_acl(const http::request& request) {
 
 audit::category category_of(const operation& what) {
   if (what.reads() || &what == &no_operation) return audit::category::read;
-  if (what.action == "s3:DeleteObject" || contains({"RenameObject", "RewindObject"}, what.name))
+  if (what.action == "s3:DeleteObject" ||
+      contains({"RenameObject", "RewindObject", "RewindFile"}, what.name))
     return audit::category::deletion;
   const auto protects = contains(what.selectors, "acl") || contains(what.selectors, "retention") ||
                         contains(what.selectors, "legal-hold");

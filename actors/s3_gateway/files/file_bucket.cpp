@@ -62,17 +62,12 @@ task<T> with_s3_errors(task<T> work) {
 }
 
 task<files::Reply> ask_files(context& c, const files::Query& query) {
-  auto asking = with_s3_errors(files::call(c.world, c.bucket.id(), query));
-  auto reply = co_await asking;
+  auto reply = co_await call_files(c, query);
   if (reply.error() == files::ERR_NO_BUCKET) throw error("NoSuchBucket");
   // The snapshot has just been deleted.
   if (query.snapshot() != 0 && reply.error() == files::ERR_STALE) reply.set_error(files::ERR_NOENT);
   if (reply.error() != files::ERR_NOENT) expect_ok(object_status(reply.error()));
   co_return reply;
-}
-
-task<files::SnapshotList> ask_for_snapshots(context& c) {
-  return with_s3_errors(files::list_snapshots(c.world, c.bucket.id()));
 }
 
 task<shared_reply> map_file(context& c, const files::Query::Span& span) {
@@ -205,15 +200,6 @@ files::Command put_command(context& c, v1::ObjectRecord record, v1::Precondition
   return command;
 }
 
-void expect_named(const files::Reply& reply) {
-  expect_undelegated(reply);
-  if (reply.error() == files::ERR_NOTDIR)
-    throw error("InvalidArgument", "A name in a file bucket is either a file or a directory.");
-  if (reply.error() == files::ERR_EXIST)
-    throw error("InvalidArgument", "The name .snapshot is reserved in a bucket with snapshots.");
-  expect_ok(object_status(reply.error()));
-}
-
 /// Lists one snapshot after the other, until the page is full or ends early.
 task<v1::QueryReply> list_in_snapshots(context& c, v1::ListObjects wish) {
   const auto all = co_await ask_for_snapshots(c);
@@ -253,17 +239,38 @@ task<void> remove_some(context& c, std::span<const v1::RemoveVersions::One> wish
                        std::vector<v1::Removal>& done) {
   files::Command command;
   *command.mutable_remove_objects()->mutable_all() = {wishes.begin(), wishes.end()};
-  note_cause(c);
-  files::tune(c.world, files::settings_of(c.bucket), command);
-  auto removing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
-  const auto reply = co_await removing;
-  expect_undelegated(reply);
+  const auto reply = co_await call_files(c, std::move(command));
   if (reply.error() != files::ERR_NO_BUCKET) expect_ok(object_status(reply.error()));
   for (const auto code : reply.removals())
     done.emplace_back().set_status(object_status(static_cast<files::Error>(code)));
 }
 
 }  // namespace
+
+task<files::SnapshotList> ask_for_snapshots(context& c) {
+  return with_s3_errors(files::list_snapshots(c.world, c.bucket.id()));
+}
+
+task<files::Reply> call_files(context& c, const files::Query& query) {
+  return with_s3_errors(files::call(c.world, c.bucket.id(), query));
+}
+
+task<files::Reply> call_files(context& c, files::Command command) {
+  note_cause(c);
+  files::tune(c.world, files::settings_of(c.bucket), command);
+  auto reply = co_await with_s3_errors(files::call(c.world, c.bucket.id(), command));
+  expect_undelegated(reply);
+  co_return reply;
+}
+
+void expect_named(const files::Reply& reply) {
+  expect_undelegated(reply);
+  if (reply.error() == files::ERR_NOTDIR)
+    throw error("InvalidArgument", "A name in a file bucket is either a file or a directory.");
+  if (reply.error() == files::ERR_EXIST)
+    throw error("InvalidArgument", "The name .snapshot is reserved in a bucket with snapshots.");
+  expect_ok(object_status(reply.error()));
+}
 
 bool holds_files(const context& c) {
   if (!files::is_file_bucket(c.bucket)) return false;
@@ -403,11 +410,7 @@ task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectR
 task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish) {
   files::Command command;
   *command.mutable_change_object() = wish;
-  note_cause(c);
-  files::tune(c.world, files::settings_of(c.bucket), command);
-  auto changing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
-  const auto reply = co_await changing;
-  expect_undelegated(reply);
+  const auto reply = co_await call_files(c, std::move(command));
   v1::CommandReply outcome;
   outcome.set_status(object_status(reply.error()));
   co_return outcome;

@@ -5,10 +5,18 @@
 #include "actors/s3_gateway/byte_source.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/context.hpp"
+#include "messages/files/files.pb.h"
 
 namespace dunlin::s3 {
 
 bool holds_files(const context& c);
+
+/// These two return the partition's refusal in the reply.
+task<files::Reply> call_files(context& c, const files::Query& query);
+task<files::Reply> call_files(context& c, files::Command command);
+/// Throws unless the command has given a file its name.
+void expect_named(const files::Reply& reply);
+task<files::SnapshotList> ask_for_snapshots(context& c);
 
 /// Refuses an operation that file buckets lack, before its verb runs.
 void expect_possible_with_files(const context& c);

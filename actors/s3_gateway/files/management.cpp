@@ -99,7 +99,10 @@ failure error_of_report(const BucketReport& report) {
 }
 
 /// The node's own caches forget the bucket, so the caller's next request sees the change.
-task<BucketReport> give_customer_order(context& c, const BucketOrder& order) {
+task<BucketReport> give_customer_order(context& c, BucketOrder order) {
+  order.set_bucket(c.where.bucket);
+  order.mutable_customer()->set_account(std::string(c.account()));
+  order.mutable_customer()->set_bucket_id(crypto::hex(c.bucket.id()));
   bucket_write write(c);
   if (!c.what->reads()) co_await write.begin();
   auto ordering = c.world.order_files(order);
@@ -138,9 +141,6 @@ task<void> manage_files(context& c) {
   if (c.what->on_a_bucket() && !files::is_file_bucket(c.bucket))
     throw error("InvalidRequest", "The bucket holds objects. This call is for file buckets.");
   order.set_action(call.order);
-  order.set_bucket(c.where.bucket);
-  order.mutable_customer()->set_account(std::string(c.account()));
-  order.mutable_customer()->set_bucket_id(crypto::hex(c.bucket.id()));
   const auto report = co_await give_customer_order(c, order);
   auto whole = boost::json::parse(message_as_json(report, true));
   boost::json::object shown;
@@ -154,6 +154,15 @@ task<void> manage_files(context& c) {
 }
 
 }  // namespace
+
+task<files::Snapshot> create_snapshot(context& c, std::string name, std::chrono::seconds life) {
+  co_await expect_rights(c, {permission_for("files:CreateSnapshot", c.where)});
+  BucketOrder order;
+  order.set_action(BucketOrder::CREATE_SNAPSHOT);
+  order.set_snapshot(std::move(name));
+  order.set_keep_s(life.count());
+  co_return (co_await give_customer_order(c, order)).snapshots().at(0);
+}
 
 operation customer_operation(BucketOrder::Action order) {
   const auto& call = *files::find_customer_call(order);

@@ -26,7 +26,7 @@ struct entry {
 
 entry read_entry(const xml_element& object) {
   for (const auto& field : object.children)
-    if (field.name != "Key" && field.name != "VersionId" && field.name != "ETag")
+    if (!contains({"Key", "VersionId", "ETag", "DunlinTick"}, field.name))
       throw error("NotImplemented", "Deleting by " + field.name + " is not implemented");
   entry out;
   out.wish.set_key(child_of(object, "Key").text);
@@ -34,6 +34,8 @@ entry read_entry(const xml_element& object) {
   if (out.wish.key().size() > key_bytes_max) throw error("KeyTooLongError");
   if (const auto etag = unquoted(object.text_of("ETag")); !etag.empty())
     out.wish.mutable_precondition()->add_if_match(etag.substr(0, key_bytes_max));
+  if (const auto tick = object.text_of("DunlinTick"); !tick.empty())
+    out.wish.mutable_precondition()->set_if_tick(tick_in(tick));
   const auto version = trimmed(object.text_of("VersionId"));
   if (version.empty()) return out;
   out.version_text = version;

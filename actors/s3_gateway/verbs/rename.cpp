@@ -116,6 +116,21 @@ task<void> hide_object(context& c, std::uint64_t newest) {
   co_await answer_status(c, 204);
 }
 
+task<void> revive_object(context& c) {
+  auto copying = as_copy_of(c, c.where.key);
+  const auto to = parse_number(c.where.value("to"), c.world.now_ms()).value_or(0);
+  if (to == 0) throw invalid_argument("to", c.where.value("to"), "Give a time in the past.");
+  copy_source source(copying, static_cast<std::int64_t>(to));
+  try {
+    co_await open_source(source);
+  } catch (const failure& why) {
+    if (why.code != "NoSuchVersion") throw;
+    throw error(why.code, "The cluster's history does not reach that time.");
+  }
+  const auto copy = co_await store_the_same(copying, source, {});
+  co_await answer(c, 200, written_headers(c, copy), {});
+}
+
 }  // namespace
 
 task<void> rename_object(context& c) {
@@ -149,6 +164,7 @@ task<void> rename_object(context& c) {
 }
 
 task<void> rewind_object(context& c) {
+  if (c.where.find("to")) co_return co_await revive_object(c);
   const auto former = version_named(c.where);
   auto copying = as_copy_of(c, c.where.key, former ? show_version(former->id()) : "");
   if (!former) co_await expect_rights(c, {permission_for("s3:DeleteObject", c.where)});

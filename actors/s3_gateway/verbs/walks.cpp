@@ -2,10 +2,13 @@
 
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/direct.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
+#include "actors/s3_gateway/files/management.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/classes/policy.hpp"
+#include "messages/files/snapshots.hpp"
 #include "messages/importing/imported.hpp"
 #include "messages/walks/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -21,6 +24,7 @@ namespace {
 constexpr int summed_pages_max = 20, inventory_pages_max = 2;
 constexpr std::size_t rows_max = 1000;
 constexpr std::uint64_t folder_depth_max = 64;
+constexpr std::chrono::days undo_snapshot_life{7};
 
 bool has_versions(const context& c) {
   return find_setting(c.bucket, v1::BucketSetting::VERSIONS) != nullptr;
@@ -45,90 +49,6 @@ task<walks::Order> named_order(context& c) {
   co_return order;
 }
 
-task<walks::Rewind> rewind_in(context& c, const std::string& prefix) {
-  if (files::is_file_bucket(c.bucket))
-    throw error("NotImplemented", "A file bucket has no versions. Copy from one of its snapshots.");
-  const auto rules = co_await rules_of_bucket(c);
-  if (rules.versioning() != v1::BucketRules::ENABLED)
-    throw error("InvalidBucketState",
-                rules.versioning() == v1::BucketRules::NEVER
-                    ? "The bucket has no versions, so nothing reaches back to that time. Restore "
-                      "it from a backup, or from the cluster's history."
-                    : "Enable versioning again, so that the rewind can be undone.");
-  const auto to = parse_number(c.where.value("to"), c.world.now_ms());
-  if (!to || *to == 0)
-    throw invalid_argument("to", c.where.value("to"),
-                           "Give a time in the past, in milliseconds since 1970.");
-  walks::Rewind made;
-  made.set_to_ms(static_cast<std::int64_t>(*to));
-  if (made.to_ms() < c.bucket.created_ms() && !importing::is_imported(c.bucket))
-    throw invalid_argument(
-        "to", c.where.value("to"),
-        "The bucket was created later, at " + plain_text::iso_time(c.bucket.created_ms()) + ".");
-  const auto age = std::chrono::milliseconds(c.world.now_ms() - made.to_ms());
-  if (const auto all = setting_of<v1::LifecycleRules>(c.bucket, v1::BucketSetting::LIFECYCLE))
-    made.set_may_have_expired(
-        walks::expires_versions(*all, prefix, age / c.world.options().lifecycle_day));
-  co_return made;
-}
-
-task<void> answer_progress(context& c, const walks::Order& named) {
-  const auto reply = co_await ask(c, to_root(), walks::finding(named));
-  walks::Reply found;
-  if (!found.ParseFromString(reply.payload()) || found.orders().empty())
-    throw failure{404, "NoSuchOrder", "There was no recent order for this prefix.", {}, {}};
-  const auto& now = found.orders(0).progress();
-  boost::json::array left;
-  for (const auto& one : now.first_left())
-    left.emplace_back(boost::json::object{
-        {"key", one.key()}, {"version", one.version()}, {"reason", one.reason()}});
-  co_await answer_json(c, {{"state", walks::Progress::State_Name(now.state())},
-                           {"failure", now.failure()},
-                           {"begun_ms", found.orders(0).begun_ms()},
-                           {"restored", now.restored()},
-                           {"removed", now.removed()},
-                           {"bytes", now.bytes()},
-                           {"aborted_uploads", now.aborted_uploads()},
-                           {"left", now.left()},
-                           {"first_left", left}});
-}
-
-/// Each change is judged later. This only keeps readers from starting or cancelling orders.
-task<void> change_order(context& c, walks::Command::Action action) {
-  auto order = co_await named_order(c);
-  const auto* right =
-      has_versions(c) && !order.has_rewind() ? "s3:DeleteObjectVersion" : "s3:DeleteObject";
-  co_await expect_rights(c, {{right, policy::object_arn(c.where.bucket, order.prefix() + "*")}});
-  // Other requests ignore what they do not know. Here a mistyped prefix would select all keys.
-  for (const auto& [name, value] : c.where.parameters)
-    if (!contains(c.what->selectors, name) && !contains(c.what->parameters, name) &&
-        !lower(name).starts_with("x-"))
-      throw invalid_argument(name, value, "This request has no parameter " + name + ".");
-  if (order.has_rewind() && action == walks::Command::START)
-    *order.mutable_rewind() = co_await rewind_in(c, order.prefix());
-  order.set_bucket(c.bucket.name());
-  order.set_account(std::string(c.account()));
-  order.set_node(c.world.options().host_id);
-  auto& caller = *order.mutable_caller();
-  const auto& request = c.request();
-  caller.set_access_key(c.proof.access_key);
-  caller.set_token(c.proof.token);
-  caller.set_peer(request.peer);
-  caller.set_secure(request.secure);
-  caller.set_hides_client(request.hides_client);
-  caller.set_endpoint(request.endpoint);
-  caller.set_on_behalf_of(request.on_behalf_of);
-  caller.set_request_id(request.id);
-  const auto status = (co_await execute(c, to_root(), walks::changing(action, order))).status();
-  if (status == v1::CommandReply::AT_LIMIT)
-    throw throttled("Too many buckets are being emptied or rewound. Wait until one is done.");
-  if (status == v1::CommandReply::IN_USE)
-    throw error("InvalidBucketState", "A rewind to another time is running. Cancel that first.");
-  if (status != v1::CommandReply::NO_SUCH_KEY) expect_ok(status);
-  if (const auto& wake = c.world.options().wake_walks) wake();
-  co_await answer_progress(c, order);
-}
-
 /// Visits the next pages until `visit` returns false. Returns the token for the rest, if any.
 task<std::string> read_some(context& c, walks::walk_options options,
                             std::function<bool(const v1::QueryReply&)> visit) {
@@ -151,9 +71,136 @@ task<std::string> read_some(context& c, walks::walk_options options,
       co_return walks::after_page::go_on;
     });
   } catch (const jobs::failure& met) {
+    if (!met.retryable) throw error("InvalidBucketState", "It cannot be rewound: " + met.why + ".");
     throw error("ServiceUnavailable", "The bucket cannot be read: " + met.why + ".");
   }
   co_return walks::is_done(position) ? "" : crypto::hex(piece.SerializeAsString());
+}
+
+task<walks::Rewind> rewind_of_files(context& c) {
+  const auto all = co_await ask_for_snapshots(c);
+  const auto name = c.where.value("snapshot");
+  const auto* found = files::find_snapshot(all, name);
+  if (!found)
+    throw invalid_argument(
+        "snapshot", name,
+        (name.empty() ? "A file bucket goes back to a snapshot, not to a time. "
+                      : "The bucket has no such snapshot. ") +
+            (all.all().empty() ? "It has none."
+                               : "Its newest is " + all.all().rbegin()->name() + "."));
+  walks::Rewind made;
+  made.set_source(walks::Rewind::SNAPSHOT);
+  made.set_snapshot(found->id());
+  co_return made;
+}
+
+task<walks::Rewind> rewind_in(context& c, const std::string& prefix) {
+  // It fails until all nodes are upgraded. An earlier one would list something else.
+  expect_ok((co_await ask(c, to_root(), walks::finding({}))).status());
+  co_await expect_rights(c, {permission_for("s3:ListBucketVersions", c.where)});
+  if (files::is_file_bucket(c.bucket)) co_return co_await rewind_of_files(c);
+  if (c.where.find("snapshot")) throw error("InvalidRequest", "Only a file bucket has snapshots.");
+  const auto versioning = (co_await rules_of_bucket(c)).versioning();
+  if (versioning == v1::BucketRules::SUSPENDED)
+    throw error("InvalidBucketState", "Enable versioning again, so that the rewind can be undone.");
+  const auto to = parse_number(c.where.value("to"), c.world.now_ms());
+  if (!to || *to == 0)
+    throw invalid_argument("to", c.where.value("to"),
+                           "Give a time in the past, in milliseconds since 1970.");
+  walks::Rewind made;
+  made.set_to_ms(static_cast<std::int64_t>(*to));
+  if (made.to_ms() < c.bucket.created_ms() && !importing::is_imported(c.bucket))
+    throw invalid_argument(
+        "to", c.where.value("to"),
+        "The bucket was created later, at " + plain_text::iso_time(c.bucket.created_ms()) + ".");
+  if (versioning == v1::BucketRules::NEVER) {
+    made.set_source(walks::Rewind::HISTORY);
+    co_await read_some(c, {.prefix = prefix, .page_items = 2, .rewind = made},
+                       [](const v1::QueryReply&) { return false; });
+    co_return made;
+  }
+  const auto age = std::chrono::milliseconds(c.world.now_ms() - made.to_ms());
+  if (const auto all = setting_of<v1::LifecycleRules>(c.bucket, v1::BucketSetting::LIFECYCLE))
+    made.set_may_have_expired(
+        walks::expires_versions(*all, prefix, age / c.world.options().lifecycle_day));
+  co_return made;
+}
+
+task<void> answer_progress(context& c, const walks::Order& named) {
+  const auto reply = co_await ask(c, to_root(), walks::finding(named));
+  walks::Reply found;
+  if (!found.ParseFromString(reply.payload()) || found.orders().empty())
+    throw failure{404, "NoSuchOrder", "There was no recent order for this prefix.", {}, {}};
+  const auto& now = found.orders(0).progress();
+  boost::json::array left;
+  for (const auto& one : now.first_left())
+    left.emplace_back(boost::json::object{
+        {"key", one.key()}, {"version", one.version()}, {"reason", one.reason()}});
+  co_await answer_json(c, {{"state", walks::Progress::State_Name(now.state())},
+                           {"failure", now.failure()},
+                           {"begun_ms", found.orders(0).begun_ms()},
+                           {"undo_snapshot", found.orders(0).rewind().undo_name()},
+                           {"restored", now.restored()},
+                           {"separated", now.separated()},
+                           {"removed", now.removed()},
+                           {"bytes", now.bytes()},
+                           {"aborted_uploads", now.aborted_uploads()},
+                           {"left", now.left()},
+                           {"first_left", left}});
+}
+
+task<void> prepare_undoing(context& c, walks::Order& order) {
+  walks::Reply found;
+  found.ParseFromString((co_await ask(c, to_root(), walks::finding(order))).payload());
+  auto& rewind = *order.mutable_rewind();
+  // The running order may end before this one joins it.
+  if (!found.orders().empty() && found.orders(0).progress().state() == walks::Progress::RUNNING) {
+    rewind.set_undo_snapshot(found.orders(0).rewind().undo_snapshot());
+    rewind.set_undo_name(found.orders(0).rewind().undo_name());
+    co_return;
+  }
+  auto name = "before-rewind-" + plain_text::iso_time(c.world.now_ms());
+  std::erase(name, ':');
+  rewind.set_undo_snapshot((co_await create_snapshot(c, name, undo_snapshot_life)).id());
+  rewind.set_undo_name(name);
+}
+
+/// Each change is judged later. This only keeps readers from starting or cancelling orders.
+task<void> change_order(context& c, walks::Command::Action action) {
+  auto order = co_await named_order(c);
+  const auto* right =
+      has_versions(c) && !order.has_rewind() ? "s3:DeleteObjectVersion" : "s3:DeleteObject";
+  co_await expect_rights(c, {{right, policy::object_arn(c.where.bucket, order.prefix() + "*")}});
+  // Other requests ignore what they do not know. Here a mistyped prefix would select all keys.
+  for (const auto& [name, value] : c.where.parameters)
+    if (!contains(c.what->selectors, name) && !contains(c.what->parameters, name) &&
+        !lower(name).starts_with("x-"))
+      throw invalid_argument(name, value, "This request has no parameter " + name + ".");
+  if (order.has_rewind() && action == walks::Command::START)
+    *order.mutable_rewind() = co_await rewind_in(c, order.prefix());
+  if (order.rewind().source() == walks::Rewind::SNAPSHOT) co_await prepare_undoing(c, order);
+  order.set_bucket(c.bucket.name());
+  order.set_account(std::string(c.account()));
+  order.set_node(c.world.options().host_id);
+  auto& caller = *order.mutable_caller();
+  const auto& request = c.request();
+  caller.set_access_key(c.proof.access_key);
+  caller.set_token(c.proof.token);
+  caller.set_peer(request.peer);
+  caller.set_secure(request.secure);
+  caller.set_hides_client(request.hides_client);
+  caller.set_endpoint(request.endpoint);
+  caller.set_on_behalf_of(request.on_behalf_of);
+  caller.set_request_id(request.id);
+  const auto status = (co_await execute(c, to_root(), walks::changing(action, order))).status();
+  if (status == v1::CommandReply::AT_LIMIT)
+    throw throttled("Too many buckets are being emptied or rewound. Wait until one is done.");
+  if (status == v1::CommandReply::IN_USE)
+    throw error("InvalidBucketState",
+                "Another rewind of this folder is running. Cancel that first.");
+  if (status != v1::CommandReply::NO_SUCH_KEY) expect_ok(status);
+  if (const auto& wake = c.world.options().wake_walks) wake();
+  co_await answer_progress(c, order);
 }
 
 /// Returns the key up to the slash that ends its folder, at most `depth` levels below the prefix.
@@ -201,7 +248,7 @@ task<void> plan_rewind(context& c) {
   const auto rewind = co_await rewind_in(c, prefix);
   boost::json::array rows;
   int pages = 0;
-  const walks::walk_options options{.prefix = prefix, .as_of_ms = rewind.to_ms()};
+  const walks::walk_options options{.prefix = prefix, .rewind = rewind};
   const auto next = co_await read_some(c, options, [&](const v1::QueryReply& listed) {
     for (const auto& step : walks::rewind_steps(listed, rewind))
       rows.emplace_back(

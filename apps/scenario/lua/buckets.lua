@@ -28,10 +28,10 @@ local function read_rows(bucket, options, parameters)
   return all
 end
 
-local function run_order(kind, bucket, options, to)
+local function run_order(kind, bucket, options, to, snapshot)
   options = walk_options(options)
   core.leave_out("/" .. D.check(bucket, "string", "a bucket's name"):gsub("^/", "") .. "/", "emptied or rewound")
-  local progress = call_bucket("POST_BUCKET", bucket, options, {[kind] = "true", to = to})
+  local progress = call_bucket("POST_BUCKET", bucket, options, {[kind] = "true", to = to, snapshot = snapshot})
   while progress.state == "RUNNING" do
     D.sleep(0.2)
     progress = call_bucket("GET_BUCKET", bucket, options, {[kind] = "true"})
@@ -42,8 +42,11 @@ end
 D.verb("empty_bucket(BUCKET [, OPTIONS])", "Removes all its versions and uploads. Returns .state, .removed, .left and .first_left.",
   function(bucket, options) return run_order("dunlin-empty", bucket, options) end)
 
-D.verb("rewind_bucket(BUCKET, TIME [, OPTIONS])", "Puts it back as it was at a .modified_ms of its inventory. Also returns .restored and .begun_ms.",
-  function(bucket, time, options) return run_order("dunlin-rewind", bucket, options, ("%d"):format(D.check(time, "number", "a time in ms"))) end)
+D.verb("rewind_bucket(BUCKET, TO [, OPTIONS])", "Puts it back as it was at a .modified_ms of its inventory, or in the snapshot of that name. Also returns .restored, .begun_ms and .undo_snapshot.",
+  function(bucket, to, options)
+    if type(to) == "string" then return run_order("dunlin-rewind", bucket, options, nil, to) end
+    return run_order("dunlin-rewind", bucket, options, ("%d"):format(D.check(to, "number", "a time in ms")))
+  end)
 
 D.verb("folder_sizes(BUCKET [, OPTIONS])", "Returns .objects, .bytes, .old_versions, .old_bytes and .delete_markers by folder.",
   function(bucket, options)

@@ -14,7 +14,8 @@ namespace dunlin::testkit::row_checks {
 
 using page_owners = std::map<std::string, std::string_view>;
 
-static constexpr std::string_view garbage_name = "garbage", abandoned_name = "an abandoned write";
+static constexpr std::string_view garbage_name = "garbage", abandoned_name = "an abandoned write",
+                                  share_name = "a copy";
 
 template <class Visit>
 static void each_page(const v1::Layout& layout, Visit visit) {
@@ -41,7 +42,11 @@ static void name_pages(examination& exam, page_owners& named, const v1::Layout& 
   if (layout.has_loan()) return check_loan(exam, layout);
   each_page(layout, [&](const std::string& page) {
     const auto [other, fresh] = named.emplace(page, what);
-    if (!fresh) exam.fail("page {} is named by {} and {}", page_text(page), what, other->second);
+    // A rewind by the history borrows pages that are garbage already.
+    const auto is_revived =
+        other->second == share_name && what == garbage_name && exam.state.has_history();
+    if (!fresh && !is_revived)
+      exam.fail("page {} is named by {} and {}", page_text(page), what, other->second);
   });
 }
 
@@ -60,7 +65,9 @@ void check_pages(examination& exam) {
     exam.each<v1::ModuleRecord>(where, [&](const auto&, const auto& one) {
       v1::Layout lent;
       lent.add_runs()->ParseFromString(one.payload());
-      each_page(lent, [&](const std::string& page) { named.emplace(page, "a loan"); });
+      each_page(lent, [&](const std::string& page) {
+        named.emplace(page, where == machine::share_table ? share_name : "a loan");
+      });
     });
   exam.each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
     if (!one.has_debt())

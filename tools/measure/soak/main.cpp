@@ -25,7 +25,8 @@ struct wishes {
   unsigned jobs = 1;
   std::uint64_t failures_max = 0;
   std::string trace_file, json_file;
-  bool quiet = false, regions = false, tenants = false, damage = false, scenes = false;
+  bool quiet = false, regions = false, tenants = false, damage = false, undo = false,
+       scenes = false;
   std::vector<std::string> knobs;  ///< NAME=VALUE
   soak::seed_limits limits;
 };
@@ -58,10 +59,12 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
       ->excludes("--regions");
   app.add_flag("--damage", read.damage, "runs only the trial that loses objects")
       ->excludes("--regions", "--tenants");
-  app.add_flag("--scenes", read.scenes, "runs only the short scripted scenes of each seed")
+  app.add_flag("--undo", read.undo, "runs only the trial that copies, rewinds and empties")
       ->excludes("--regions", "--tenants", "--damage");
+  app.add_flag("--scenes", read.scenes, "runs only the short scripted scenes of each seed")
+      ->excludes("--regions", "--tenants", "--damage", "--undo");
   app.add_option("--knob", read.knobs, "skips the seeds whose knob differs, such as 'reshaped=1'")
-      ->excludes("--regions", "--tenants", "--damage", "--scenes", "--seed");
+      ->excludes("--regions", "--tenants", "--damage", "--undo", "--scenes", "--seed");
   app.add_flag("--quiet", read.quiet, "says nothing but what failed");
   app.add_option("--cpu-limit", read.limits.cpu_seconds, "CPU seconds after which a seed hangs");
   app.parse(argc, argv);
@@ -98,6 +101,7 @@ private:
                                               .regions = what_.regions,
                                               .tenants = what_.tenants,
                                               .damage = what_.damage,
+                                              .undo = what_.undo,
                                               .scenes = what_.scenes},
                        what_.limits);
     ++started_;
