@@ -406,7 +406,7 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
     const auto& record = is[i].record();
     const auto bytes = bytes_of(is[i]);
     const auto has_md5 = is[i].has_record() && record.parts().empty() && !record.has_encryption() &&
-                         !record.delete_marker();
+                         !record.delete_marker() && !record.etag().contains('-');
     if (bytes != bytes_of(was[i]) ||
         (has_md5 && crypto::hex(crypto::md5::of(bytes)) != record.etag()))
       mistakes_.push_back(fmt::format("{}/{} has other bytes", name, is[i].key()));

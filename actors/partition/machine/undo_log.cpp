@@ -24,7 +24,7 @@ std::optional<std::string> index_row(std::string_view row) {
 }  // namespace
 
 std::string undo_index(table where, std::string_view rows) {
-  return (std::string("changed/") + static_cast<char>(where)).append(rows);
+  return (std::string("by-key/") + static_cast<char>(where)).append(rows);
 }
 
 std::string undo_row(std::int64_t time_ms) {

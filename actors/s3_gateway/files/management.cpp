@@ -99,10 +99,7 @@ failure error_of_report(const BucketReport& report) {
 }
 
 /// The node's own caches forget the bucket, so the caller's next request sees the change.
-task<BucketReport> give_customer_order(context& c, BucketOrder order) {
-  order.set_bucket(c.where.bucket);
-  order.mutable_customer()->set_account(std::string(c.account()));
-  order.mutable_customer()->set_bucket_id(crypto::hex(c.bucket.id()));
+task<BucketReport> give_customer_order(context& c, const BucketOrder& order) {
   bucket_write write(c);
   if (!c.what->reads()) co_await write.begin();
   auto ordering = c.world.order_files(order);
@@ -141,6 +138,9 @@ task<void> manage_files(context& c) {
   if (c.what->on_a_bucket() && !files::is_file_bucket(c.bucket))
     throw error("InvalidRequest", "The bucket holds objects. This call is for file buckets.");
   order.set_action(call.order);
+  order.set_bucket(c.where.bucket);
+  order.mutable_customer()->set_account(std::string(c.account()));
+  order.mutable_customer()->set_bucket_id(crypto::hex(c.bucket.id()));
   const auto report = co_await give_customer_order(c, order);
   auto whole = boost::json::parse(message_as_json(report, true));
   boost::json::object shown;
@@ -156,8 +156,8 @@ task<void> manage_files(context& c) {
 }  // namespace
 
 task<files::Snapshot> create_snapshot(context& c, std::string name, std::chrono::seconds life) {
-  co_await expect_rights(c, {permission_for("files:CreateSnapshot", c.where)});
   BucketOrder order;
+  order.set_bucket(c.where.bucket);
   order.set_action(BucketOrder::CREATE_SNAPSHOT);
   order.set_snapshot(std::move(name));
   order.set_keep_s(life.count());

@@ -9,7 +9,7 @@ namespace dunlin::s3 {
 /// Returns the row of the operation that carries this order.
 operation customer_operation(files::BucketOrder::Action order);
 
-/// Takes a snapshot of context::bucket, within the caller's rights and limits.
+/// Takes a snapshot of context::bucket, whatever the caller's rights and limits are.
 task<files::Snapshot> create_snapshot(context& c, std::string name, std::chrono::seconds life);
 
 }  // namespace dunlin::s3

@@ -25,6 +25,9 @@ constexpr int summed_pages_max = 20, inventory_pages_max = 2;
 constexpr std::size_t rows_max = 1000;
 constexpr std::uint64_t folder_depth_max = 64;
 constexpr std::chrono::days undo_snapshot_life{7};
+constexpr auto undo_snapshot_prefix = "before-rewind-";
+/// They do not obey the account's limit, which allows no snapshot by default.
+constexpr int undo_snapshots_max = 32;
 
 bool has_versions(const context& c) {
   return find_setting(c.bucket, v1::BucketSetting::VERSIONS) != nullptr;
@@ -159,7 +162,15 @@ task<void> prepare_undoing(context& c, walks::Order& order) {
     rewind.set_undo_name(found.orders(0).rewind().undo_name());
     co_return;
   }
-  auto name = "before-rewind-" + plain_text::iso_time(c.world.now_ms());
+  const auto is_of_rewind = [](const files::Snapshot& one) {
+    return one.name().starts_with(undo_snapshot_prefix);
+  };
+  if (std::ranges::count_if((co_await ask_for_snapshots(c)).all(), is_of_rewind) >=
+      undo_snapshots_max)
+    throw error("InvalidBucketState",
+                "The bucket has too many snapshots of earlier rewinds. Delete one that begins with "
+                "before-rewind.");
+  auto name = undo_snapshot_prefix + plain_text::iso_time(c.world.now_ms());
   std::erase(name, ':');
   rewind.set_undo_snapshot((co_await create_snapshot(c, name, undo_snapshot_life)).id());
   rewind.set_undo_name(name);

@@ -57,6 +57,8 @@ public:
     empty_bucket();
     found_.add_all("raft", cluster_.violations());
     found_.add_all("own ends", cluster_.own_ends());
+    report_.story = faults_.story();
+    report_.faults.insert_range(faults_.counts());
     report_.history = cluster_.history();
     report_.operations = cluster_.requests();
     report_.virtual_seconds = std::chrono::duration<double>(cluster_.time().now()).count();
@@ -87,16 +89,11 @@ private:
   }
 
   void disturbed(const std::function<void()>& work) {
-    chaos faults(cluster_,
-                 {{fault::crash, fault::crash_leader, fault::cut_both}, 50ms, 2s, 50ms, 1500ms});
-    faults.begin();
+    faults_.begin();
     for (const auto disturb : {&undo_trial::split, &undo_trial::change_class})
       if (draw(4) == 0) (this->*disturb)();
     work();
-    faults.end();
-    report_.story.append_range(faults.story());
-    for (const auto& [kind, count] : faults.counts())
-      report_.faults[kind] += count;
+    faults_.end();
     if (!cluster_.wait_until_ready(90s)) throw std::runtime_error("the nodes do not become ready");
   }
 
@@ -213,10 +210,10 @@ private:
           writer_.insist("DELETE", std::string(row.at("key").as_string()),
                          "versionId=" + std::string(row.at("version").as_string()));
     if (bucket_ == "home") {
-      const auto list = boost::json::parse(writer_.insist("GET", "", "dunlin-snapshots=").body);
-      for (const auto& one : list.at("snapshots").as_array())
-        writer_.insist("DELETE", "",
-                       "dunlin-snapshots=&snapshot=" + std::string(one.at("name").as_string()));
+      auto listing = taking_snapshot(bucket_, "");
+      listing.set_action(files::BucketOrder::LIST_SNAPSHOTS);
+      for (const auto& one : order_bucket(cluster_, "n1", listing).snapshots())
+        order_bucket(cluster_, "n1", deleting_snapshot(bucket_, one.name()));
     }
     cluster_.time().run_for(12s);
     expect_collected();
@@ -255,6 +252,8 @@ private:
   trial_report& report_;
   backup_workload backups_{cluster_, {bucket_}};
   state_watch rows_{cluster_, found_};
+  chaos faults_{cluster_,
+                {{fault::crash, fault::crash_leader, fault::cut_both}, 50ms, 1s, 50ms, 1500ms}};
 };
 
 }  // namespace

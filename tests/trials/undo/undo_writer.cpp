@@ -20,6 +20,14 @@ static std::string header_of(const virtual_cluster::answer& reply, const std::st
 undo_writer::undo_writer(damage_world& world, std::string bucket)
     : world_(world), bucket_(std::move(bucket)) {
   if (bucket_ != "home") return;
+  files::BucketOrder order;
+  order.set_action(files::BucketOrder::EXPORT);
+  order.set_bucket(bucket_);
+  order.mutable_files()->add_clients("10.0.0.0/8");
+  order.mutable_files()->set_trust_root(true);
+  if (const auto report = order_bucket(world.cluster, "n1", order); !report.refusal().empty())
+    throw std::runtime_error(report.refusal());
+  world.cluster.time().run_for(1s);
   auto& client = mount_.emplace(world.cluster, "undoing").client;
   client.uid = 0;
   client.minor = 2;
