@@ -1,6 +1,7 @@
 #include "actors/file_manager/customer_limits.hpp"
 
 #include "messages/files/customer_calls.hpp"
+#include "messages/files/snapshots.hpp"
 #include "runtime/files/export_limits.hpp"
 
 #include <fmt/format.h>
@@ -10,7 +11,9 @@ namespace dunlin::files {
 std::string beyond_limits(const tenants::FileLimits& limits, const BucketOrder& order) {
   const auto* call = find_customer_call(order.action());
   if (!call) return "only an operator can give that order";
-  if (call->method == "GET") return {};
+  if (call->method == "GET" || (order.action() == BucketOrder::DELETE_SNAPSHOT &&
+                                order.snapshot().starts_with(undo_snapshot_prefix)))
+    return {};
   if (limits.buckets() == 0)
     return "the operator does not let this account manage file buckets in this region";
   if (call->selector.starts_with("dunlin-snapshot") && limits.snapshots() == 0)

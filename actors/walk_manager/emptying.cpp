@@ -37,7 +37,10 @@ public:
       co_await abort(one, read.pacing, made);
     row_list old, current;
     for (const auto& one : read.listed.objects())
-      (one.noncurrent() ? old : current).push_back(&one);
+      if (!holds_files_ || !one.etag().empty())
+        (one.noncurrent() ? old : current).push_back(&one);
+      else if (!is_directory(one) || one.fingerprint() == 0)
+        leave(one, "S3 does not show it, so remove it through NFS", made);
     // The old versions go first, so that none of them becomes visible meanwhile.
     co_await remove(old, read.pacing, made);
     if (!read.ends_key && made.has_removed) co_return after_page::list_again;
@@ -52,7 +55,8 @@ public:
     // A change of class gives an object a new tick too, so only a new listing can judge it.
     if (made.is_outdated) co_return after_page::list_again;
     at_.count_left(std::move(made.left));
-    order_.set_pass_sum(order_.pass_sum() + made.sum);
+    // A directory is listed only when it is empty.
+    if (holds_files_) order_.set_pass_sum(order_.pass_sum() + made.sum);
     co_return after_page::go_on;
   }
 
@@ -181,7 +185,8 @@ private:
 
 task<void> empty_some(order_work& at) {
   emptier remover(at);
-  co_await at.walk({}, [&](page& read) { return remover.visit(read); });
+  co_await at.walk({.with_all_entries = files::is_file_bucket(at.bucket)},
+                   [&](page& read) { return remover.visit(read); });
 }
 
 }  // namespace dunlin::walks

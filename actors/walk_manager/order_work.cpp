@@ -3,7 +3,6 @@
 #include "actors/s3_gateway/console_keys.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/xml.hpp"
-#include "messages/files/protocol.hpp"
 #include "runtime/jobs/metadata.hpp"
 
 #include <fmt/format.h>
@@ -43,11 +42,10 @@ task<root_calls::signing_keys> keys_of_caller(jobs::context& work, const manager
   throw jobs::refusal("the temporary keys of the order: " + why.message);
 }
 
-/// A directory can go only after its entries, so a file bucket is walked until nothing changes.
-void end_pass(Order& order, const v1::BucketRecord& bucket) {
+/// Some changes need others first, so the walk is repeated until it finds the same as before.
+void end_pass(Order& order) {
   auto& progress = *order.mutable_progress();
-  if (!files::is_file_bucket(bucket) || order.pass_sum() == 0 ||
-      order.pass_sum() == order.former_pass_sum())
+  if (order.pass_sum() == 0 || order.pass_sum() == order.former_pass_sum())
     return progress.set_state(Progress::DONE);
   order.set_former_pass_sum(order.pass_sum());
   order.clear_pass_sum();
@@ -83,13 +81,13 @@ task<void> order_work::walk(walk_options options, bucket_walk::visitor visit) {
       .now = [&] { return work_.now(); }};
   options.prefix = order.prefix();
   bucket_walk walk(from, bucket, std::move(options), *order.mutable_position());
-  const auto end = work_.now() + turn_time;
+  turn_end_ = work_.now() + turn_time;
   co_await walk.run([&](page& read) -> task<after_page> {
     const auto verdict = co_await visit(read);
-    if (work_.now() >= end) walk.interrupt();
+    if (has_used_its_turn()) walk.interrupt();
     co_return verdict;
   });
-  if (is_done(order.position())) end_pass(order, bucket);
+  if (is_done(order.position())) end_pass(order);
 }
 
 // A gateway throttles a client that it often refuses. Repeating the page would end the same way.

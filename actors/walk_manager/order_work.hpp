@@ -17,6 +17,7 @@ public:
   /// Walks for about half a second. The order's position is right even if it throws. After the
   /// last pass, the order is done.
   task<void> walk(walk_options options, bucket_walk::visitor visit);
+  bool has_used_its_turn() const { return work_.now() >= turn_end_; }
 
   struct reply {
     std::string body;
@@ -38,6 +39,7 @@ private:
   jobs::context& work_;
   const manager_options& options_;
   root_calls::signing_keys keys_;
+  milliseconds turn_end_{};
 };
 
 /// Returns the header of a request that fails unless the key's object still has that tick.

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t rewound_at_once = 16;
 constexpr auto written_later = "it was written after the order";
+constexpr auto over_quota = "a quota has no room for it, so raise that and repeat the command";
 
 root_calls::request request_for(const order_work& at, const rewind_step& step) {
   const auto& rewind = at.order.rewind();
@@ -43,13 +44,14 @@ task<std::string> rewind_key(order_work& at, const rewind_step& step) {
     co_return written_later;
   if (step.is_unknown)
     co_return source == Rewind::SNAPSHOT ? "its path is too long to look into it"
-                                         : "its versions do not reach back to that time";
+    : source == Rewind::HISTORY ? "it has come from a backup since, so the history lacks its past"
+                                : "its versions do not reach back to that time";
   const auto reply = co_await at.send(request_for(at, step));
   if (reply.code == "PreconditionFailed" || reply.code == "NoSuchKey")
     co_return source == Rewind::VERSIONS
         ? "it has changed during the rewind, or versioning is suspended"
         : written_later;
-  if (!reply.code.empty()) co_return reply.message;
+  if (!reply.code.empty()) co_return reply.code == "QuotaExceeded" ? over_quota : reply.message;
   auto& progress = *at.order.mutable_progress();
   if (source == Rewind::SNAPSHOT) {
     const auto outcome = boost::json::parse(reply.body);
@@ -63,24 +65,29 @@ task<std::string> rewind_key(order_work& at, const rewind_step& step) {
 }
 
 task<after_page> rewind_page(order_work& at, page& read) {
+  const auto& rewind = at.order.rewind();
   std::vector<Progress::Left> left;
-  std::uint64_t sum = 0;
   std::size_t unrested = 0;
-  for (const auto& stage :
-       in_stages(rewind_steps(read.listed, at.order.rewind()), at.order.rewind()))
+  const auto changes = [&] {
+    return at.order.progress().restored() + at.order.progress().removed();
+  };
+  const auto changes_before = changes();
+  for (const auto& stage : in_stages(rewind_steps(read.listed, rewind), rewind))
     for (const auto some : stage | std::views::chunk(rewound_at_once)) {
+      // The order may have been cancelled. What is done will not be listed again.
+      if (at.has_used_its_turn() && changes() > changes_before) co_return after_page::list_again;
       if (unrested >= rewound_at_once) co_await read.pacing.rest();
       unrested = (unrested >= rewound_at_once ? 0 : unrested) + some.size();
       co_await coro::side_by_side(some.size(), [&](std::size_t index) -> task<void> {
         const auto& key = some[index].newest->key();
         const auto why = co_await rewind_key(at, some[index]);
         if (!why.empty()) left.push_back(left_behind(key, "", why));
-        // Busy clients must not cause pass after pass.
-        if (why != written_later) sum += bucket_hash(key + why);
+        // Later removals may make room. Busy clients must not cause pass after pass.
+        if (why == over_quota || (rewind.source() == Rewind::SNAPSHOT && why != written_later))
+          at.order.set_pass_sum(at.order.pass_sum() + bucket_hash(key + why));
       });
     }
   at.count_left(std::move(left));
-  at.order.set_pass_sum(at.order.pass_sum() + sum);
   co_return after_page::go_on;
 }
 

@@ -124,7 +124,8 @@ void account_client::expect_success_on(const std::string& name, const AccountRep
   if (code == "NoSuchBucket") throw std::runtime_error("there is no bucket " + name);
   if (code == "BucketNotEmpty")
     throw std::runtime_error("the bucket " + name +
-                             " is not empty; --force removes its objects, versions or files");
+                             " is not empty; --force removes its objects, versions or files, and "
+                             "`dunlin snapshot list` shows whether snapshots keep it");
   if (code == "PermanentRedirect")
     throw std::runtime_error("the bucket " + name +
                              " is in another region; give that region's FILE");

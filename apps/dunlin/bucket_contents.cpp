@@ -17,6 +17,7 @@
 #include <boost/json.hpp>
 
 #include <iostream>
+#include <thread>
 
 namespace dunlin::commands {
 
@@ -27,6 +28,8 @@ using walks::Progress;
 
 /// The value of a parameter that needs none. An order leaves out the empty ones.
 constexpr auto flag = "true";
+/// The job learns of a cancellation when it saves the order next.
+constexpr std::chrono::seconds last_turn_time{2};
 constexpr auto time_advice =
     "give --to a time such as \"2h ago\" or 2027-01-31T12:00:00Z, or use --to-snapshot";
 
@@ -114,8 +117,9 @@ account_output describe_order(const contents_options& of, const Progress& done) 
   else if (done.state() == Progress::FAILED)
     out.failure = "the order has stopped: " + done.failure();
   else if (done.state() == Progress::CANCELLED && of.cancels)
-    out.text +=
-        "it is cancelled, and stops within a few seconds; --status then has the final counts\n";
+    out.text += "it is cancelled\n";
+  else if (of.cancels)
+    out.text += "it had already ended\n";
   else if (done.state() == Progress::CANCELLED)
     out.failure = "the order was cancelled";
   else if (done.left() > 0 && of.rewinds)
@@ -134,8 +138,13 @@ account_output follow_order(const account_client& account, const contents_option
   if (of.cancels) query["cancel"] = flag;
   auto now = of.progress(account, of.only_shows ? "GET" : "POST", query);
   if (!of.cancels && !of.only_shows && !of.detaches) now = await_order(account, of, now);
+  if (of.cancels && now.state() == Progress::CANCELLED) {
+    std::this_thread::sleep_for(last_turn_time);
+    now = of.progress(account, "GET");
+  }
   auto out = describe_order(of, now);
-  if (of.rewinds && (now.restored() + now.removed() > 0 || now.state() != Progress::DONE))
+  if (of.rewinds && (now.restored() + now.removed() > 0 || now.state() != Progress::DONE ||
+                     !now.undo_snapshot().empty()))
     out.text +=
         fmt::format("to undo it, repeat the command with {}\n",
                     now.undo_snapshot().empty() ? "--to " + plain_text::iso_time(now.begun_ms())

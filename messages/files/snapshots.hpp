@@ -8,6 +8,9 @@ namespace dunlin::files {
 /// Each directory has the snapshots under this name, unless it has a real entry of that name.
 inline constexpr std::string_view snapshot_directory = ".snapshot";
 
+/// A rewind takes such a snapshot, and its tenant may delete it, whatever the tenant's limits are.
+inline constexpr std::string_view undo_snapshot_prefix = "before-rewind-";
+
 inline constexpr std::uint32_t snapshots_max = 256, snapshot_schedules_max = 8;
 inline constexpr std::size_t snapshot_name_bytes_max = 64;
 

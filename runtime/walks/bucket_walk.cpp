@@ -101,7 +101,7 @@ v1::PartitionQuery bucket_walk::question_for(const Piece& piece) const {
   objects.set_items_max(options_.page_items);
   objects.set_versions(!holds_files_);
   objects.set_with_tags(options_.with_tags);
-  objects.set_with_fingerprints(options_.rewind.has_value());
+  objects.set_with_fingerprints(options_.rewind || options_.with_all_entries);
   if (lists_pairs()) objects.set_changed_after_ms(options_.rewind->to_ms());
   if (piece.has_after_version()) objects.mutable_after_version()->set_id(piece.after_version());
   return query;
@@ -132,7 +132,8 @@ task<v1::QueryReply> bucket_walk::list(const v1::PartitionQuery& question) {
   auto reply = co_await from_.ask(question);
   if (reply.status() == v1::CommandReply::NO_SUCH_VERSION)
     throw jobs::refusal(
-        "the bucket has no versions of that time, and the cluster's history does not reach it");
+        "the bucket has no versions of that time, and the cluster's history is off or does not "
+        "reach it (see `dunlin backup history`)");
   if (reply.status() != v1::CommandReply::OK && reply.status() != v1::CommandReply::SEALED)
     throw jobs::failure{"it cannot be listed: " + v1::CommandReply::Status_Name(reply.status())};
   co_return reply;

@@ -22,6 +22,7 @@ struct walk_options {
   std::string prefix{};
   std::uint32_t page_items = 1000;
   bool with_tags = false, with_uploads = true;
+  bool with_all_entries = false;  ///< of a file bucket; those that are no objects have no ETag
   milliseconds least_pause{1};
   /// For a rewind: versions have fingerprints, and each page ends with a key. Of a key that alone
   /// fills a page, it has only the newest version, the null version and the one of that time.

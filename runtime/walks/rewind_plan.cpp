@@ -81,8 +81,9 @@ v1::QueryReply paired(const v1::QueryReply& now, const v1::QueryReply& then) {
     if (both.truncated() && key > both.next_after()) break;
     for (const auto* one : pair) {
       auto& added = *both.add_objects();
-      if (one) added = *one;
       added.set_key(key);
+      added.set_size(one ? one->size() : 0);
+      added.set_fingerprint(one ? one->fingerprint() : 0);
       added.set_delete_marker(one == nullptr);
     }
   }

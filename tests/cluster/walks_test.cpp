@@ -327,6 +327,24 @@ TEST_P(OneBucketWalk, TheHistoryBringsBackABucketWithoutVersions) {
   EXPECT_TRUE(contents() == past);
 }
 
+TEST_P(OneBucketWalk, ACancelledRewindStopsWithinItsPage) {
+  for (int index = 0; index < 400; ++index)
+    must("PUT", std::to_string(index), "", "good");
+  const auto then = pause_writes();
+  for (int index = 0; index < 400; ++index)
+    must("DELETE", std::to_string(index));
+  for (const auto& name : cluster.nodes())
+    cluster.network().slow(name, 20ms);
+  must("POST", "", "dunlin-rewind=&to=" + then);
+  EXPECT_EQ(cluster.call(through, "POST", "/walked", "dunlin-rewind=&prefix=1&to=" + then).status,
+            409);
+  while (inventory().size() == 800)
+    cluster.time().run_for(1ms);
+  must("POST", "", "cancel=&dunlin-rewind=");
+  cluster.time().run_for(1min);
+  EXPECT_LT(inventory().size(), 1000U);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, OneBucketWalk, testing::Values(11204));
 
 TEST(UndoTrial, PassesForEachKindOfBucket) {

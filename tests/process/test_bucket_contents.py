@@ -94,6 +94,9 @@ class Contents(Served):
             self.put("2027/note", bucket=bucket)
         self.shell(re.sub(r"--to \S+", "--to " + then, REWIND) + FILES)
         self.assertEqual((self.keys(), self.keys("home")), (["2027/good"], ["2027/good"]))
+        self.shell("dunlin backup create archive --bucket photos; dunlin restore archive --bucket photos --as again")
+        self.assertIn("has come from a backup", self.shell(f"dunlin bucket rewind again --to {then}", code=1))
+        self.assertEqual(self.keys("again"), ["2027/good"])
 
     def test_a_file_bucket_loses_its_directories_too(self):
         self.shell("dunlin bucket create home --files")

@@ -104,8 +104,9 @@ private:
 
   /// A directory whose path is too long is not entered, so it has no fingerprint.
   void list_fingerprint(const std::string& key, const Inode& file) {
-    v1::ListedObject item;
-    item.set_key(key);
+    const auto is_key = key.size() <= machine::key_bytes_max && is_utf8(key);
+    const auto object = is_key ? as_object(in_, file) : std::nullopt;
+    auto item = machine::listed(key, object.value_or(v1::ObjectRecord()));
     item.set_size(file.size());
     if (key.size() <= machine::key_bytes_max || file.type() != DIRECTORY)
       item.set_fingerprint(fingerprint_of(in_, file));

@@ -73,6 +73,18 @@ v1::ListedObject listed_state(const std::string& key, const std::optional<curren
   return item;
 }
 
+/// Returns whether the key's first object after that time is older than its row. It has then come
+/// from a backup, maybe with its whole bucket, and the key may well have existed before.
+bool has_arrived_later(const context& at, object_name name, std::int64_t time_ms) {
+  each_change(at, table::objects, keys::object_key(name.bucket_id, name.key), time_ms,
+              [&](const row_change& one) {
+                time_ms = one.time_ms;
+                return false;
+              });
+  const auto first = find_past(at, name, time_ms);
+  return first && first->record.modified_ms() < time_ms;
+}
+
 }  // namespace
 
 bool shows_past(const context& at, std::string_view bucket_id, std::int64_t time_ms) {
@@ -155,7 +167,11 @@ status::Status list_changes(const context& at, const v1::ListObjects& query,
     if (const auto changed_ms = last_change_ms(at, rows); changed_ms > then_ms) {
       (*reply.add_objects() = listed_state(*key, find_newest(at, {bucket_id, *key})))
           .set_modified_ms(changed_ms);
-      *reply.add_objects() = listed_state(*key, find_past(at, {bucket_id, *key}, then_ms));
+      auto& then = *reply.add_objects() =
+          listed_state(*key, find_past(at, {bucket_id, *key}, then_ms));
+      // It then has no fingerprint, which says that its past is unknown.
+      if (then.delete_marker())
+        then.set_delete_marker(!has_arrived_later(at, {bucket_id, *key}, then_ms));
       reply.set_next_after(*key);
       bytes += 2 * reply.objects().rbegin()->ByteSizeLong();
     }

@@ -62,6 +62,11 @@ status::Status store_order(machine::module_writer& rows, Order order) {
 
 status::Status start_order(machine::module_writer& rows, Order order) {
   const auto all = list_orders(rows, running_rows);
+  const auto overlaps = [&](const Order& one) {
+    return one.has_rewind() && one.bucket_id() == order.bucket_id() &&
+           (one.prefix().starts_with(order.prefix()) || order.prefix().starts_with(one.prefix()));
+  };
+  if (order.has_rewind() && std::ranges::any_of(all, overlaps)) return status::IN_USE;
   if (all.size() >= running_max ||
       std::ranges::count(all, order.account(), &Order::account) >= running_of_account_max ||
       rows.get(order_table, row_of(running_rows, order)))

@@ -25,7 +25,6 @@ constexpr int summed_pages_max = 20, inventory_pages_max = 2;
 constexpr std::size_t rows_max = 1000;
 constexpr std::uint64_t folder_depth_max = 64;
 constexpr std::chrono::days undo_snapshot_life{7};
-constexpr auto undo_snapshot_prefix = "before-rewind-";
 /// They do not obey the account's limit, which allows no snapshot by default.
 constexpr int undo_snapshots_max = 32;
 
@@ -80,17 +79,21 @@ task<std::string> read_some(context& c, walks::walk_options options,
   co_return walks::is_done(position) ? "" : crypto::hex(piece.SerializeAsString());
 }
 
+bool is_of_rewind(const files::Snapshot& one) {
+  return one.name().starts_with(files::undo_snapshot_prefix);
+}
+
 task<walks::Rewind> rewind_of_files(context& c) {
   const auto all = co_await ask_for_snapshots(c);
   const auto name = c.where.value("snapshot");
   const auto* found = files::find_snapshot(all, name);
+  const auto newest = std::ranges::find_last_if_not(all.all(), is_of_rewind);
   if (!found)
     throw invalid_argument(
         "snapshot", name,
         (name.empty() ? "A file bucket goes back to a snapshot, not to a time. "
                       : "The bucket has no such snapshot. ") +
-            (all.all().empty() ? "It has none."
-                               : "Its newest is " + all.all().rbegin()->name() + "."));
+            (newest.empty() ? "It has none." : "Its newest is " + newest.front().name() + "."));
   walks::Rewind made;
   made.set_source(walks::Rewind::SNAPSHOT);
   made.set_snapshot(found->id());
@@ -108,8 +111,7 @@ task<walks::Rewind> rewind_in(context& c, const std::string& prefix) {
     throw error("InvalidBucketState", "Enable versioning again, so that the rewind can be undone.");
   const auto to = parse_number(c.where.value("to"), c.world.now_ms());
   if (!to || *to == 0)
-    throw invalid_argument("to", c.where.value("to"),
-                           "Give a time in the past, in milliseconds since 1970.");
+    throw invalid_argument("to", c.where.value("to"), "Give a time in the past.");
   walks::Rewind made;
   made.set_to_ms(static_cast<std::int64_t>(*to));
   if (made.to_ms() < c.bucket.created_ms() && !importing::is_imported(c.bucket))
@@ -162,15 +164,12 @@ task<void> prepare_undoing(context& c, walks::Order& order) {
     rewind.set_undo_name(found.orders(0).rewind().undo_name());
     co_return;
   }
-  const auto is_of_rewind = [](const files::Snapshot& one) {
-    return one.name().starts_with(undo_snapshot_prefix);
-  };
   if (std::ranges::count_if((co_await ask_for_snapshots(c)).all(), is_of_rewind) >=
       undo_snapshots_max)
     throw error("InvalidBucketState",
                 "The bucket has too many snapshots of earlier rewinds. Delete one that begins with "
                 "before-rewind.");
-  auto name = undo_snapshot_prefix + plain_text::iso_time(c.world.now_ms());
+  auto name = std::string(files::undo_snapshot_prefix) + plain_text::iso_time(c.world.now_ms());
   std::erase(name, ':');
   rewind.set_undo_snapshot((co_await create_snapshot(c, name, undo_snapshot_life)).id());
   rewind.set_undo_name(name);
@@ -208,7 +207,7 @@ task<void> change_order(context& c, walks::Command::Action action) {
     throw throttled("Too many buckets are being emptied or rewound. Wait until one is done.");
   if (status == v1::CommandReply::IN_USE)
     throw error("InvalidBucketState",
-                "Another rewind of this folder is running. Cancel that first.");
+                "Another rewind of these keys is running. Cancel that first.");
   if (status != v1::CommandReply::NO_SUCH_KEY) expect_ok(status);
   if (const auto& wake = c.world.options().wake_walks) wake();
   co_await answer_progress(c, order);

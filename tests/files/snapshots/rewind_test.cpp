@@ -58,6 +58,13 @@ TEST_F(FileRewinds, FilesAndDirectoriesChangePlacesAcrossPages) {
   EXPECT_EQ(listing(), ruined);
 }
 
+TEST_F(FileRewinds, EmptyingNamesWhatS3DoesNotShow) {
+  run(client.close(run(client.open(root, "not-\xff-text"))));
+  ASSERT_EQ(s3("POST", "?dunlin-empty=").status, 200);
+  cluster.time().run_for(5s);
+  EXPECT_THAT(s3("GET", "?dunlin-empty=").body, testing::HasSubstr("not-%FF-text"));
+}
+
 TEST_F(FileRewinds, ADeletedSnapshotEndsTheOrderAndRemovesNothing) {
   for (int index = 0; index < 200; ++index)
     put(std::to_string(index), "good");
