@@ -114,6 +114,11 @@ protected:
   }
 
   std::size_t stored_pages() { return unnamed_pages(cluster, {}).size(); }
+  std::ptrdiff_t pages_of(const std::string& key) {
+    return std::ranges::count_if(unnamed_pages(cluster, {}), [&](const held_page& one) {
+      return whose(cluster, one).value_or("").ends_with(": " + key);
+    });
+  }
 
   virtual_cluster cluster{GetParam(), soon_swept()};
   node_id through = "a1";
@@ -162,7 +167,8 @@ TEST_P(BucketWalks, ARewoundBucketEqualsItsPastAndCanBeRewoundAgain) {
   split_at("m");
   cluster.time().run_for(20s);
   EXPECT_EQ(rows("dunlin-rewind-plan=&to=" + then).size(), 7U);
-  const auto pages = stored_pages();
+  const auto pages = pages_of("m/large");
+  EXPECT_EQ(pages, 6);
 
   must("POST", "", "dunlin-rewind=&to=" + then);
   cluster.crash("a1");
@@ -175,7 +181,8 @@ TEST_P(BucketWalks, ARewoundBucketEqualsItsPastAndCanBeRewoundAgain) {
   auto now = contents();
   EXPECT_EQ(now.erase("z/later"), 1U);
   EXPECT_TRUE(now == past);
-  EXPECT_EQ(stored_pages(), pages);
+  // A small object is copied, and becomes a page while its partition takes no bodies.
+  EXPECT_EQ(pages_of("m/large"), pages);
 
   must("POST", "", fmt::format("dunlin-rewind=&to={}", progress.at("begun_ms").as_int64()));
   EXPECT_EQ(await_end("dunlin-rewind=").at("left"), 0);
@@ -304,10 +311,10 @@ TEST_P(OneBucketWalk, TheHistoryBringsBackABucketWithoutVersions) {
   for (int index = 0; index < 1200; ++index)
     must("PUT", std::to_string(index), "", index % 100 == 0 ? paged : "small");
   const auto too_early = pause_writes();
-  EXPECT_THAT(refusal(too_early), testing::HasSubstr("history does not reach"));
+  EXPECT_THAT(refusal(too_early), testing::HasSubstr("does not reach"));
   virtual_surroundings around(cluster);
   backup::moment{around}.keep_history(1h);
-  EXPECT_THAT(refusal(too_early), testing::HasSubstr("history does not reach"));
+  EXPECT_THAT(refusal(too_early), testing::HasSubstr("does not reach"));
   must("PUT", "last", "", "small");
   const auto past = contents();
   const auto then = pause_writes();

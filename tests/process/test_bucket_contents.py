@@ -63,7 +63,7 @@ class Contents(Served):
         self.assertIn("has no versions", self.shell(f"dunlin bucket rewind photos --to {before}", code=1))
         self.s3.put_bucket_versioning(Bucket="photos", VersioningConfiguration={"Status": "Enabled"})
         self.assertIn("was created later", self.shell(REWIND, code=1))
-        self.assertIn("do not reach back", self.shell(f"dunlin bucket rewind photos --to {before} --plan", code=1))
+        self.assertIn("past is unknown", self.shell(f"dunlin bucket rewind photos --to {before} --plan", code=1))
         self.put("2027/deleted", "2027/same", "2027/tagged", "other")
         self.s3.put_object(Bucket="photos", Key="2027/a b+", Body=b"good" * 50_000, ServerSideEncryption="aws:kms", Tagging="kind=raw")
         then = max(one["last_modified"] for one in csv.DictReader(self.shell("dunlin bucket inventory photos").splitlines()))

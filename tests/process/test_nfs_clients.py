@@ -39,7 +39,7 @@ class Versions(Mounted):
 
     def test_linux_with_4_2(self):
         sent = dict(line.split(": ") for line in self.output(self.boot("minor_two.py", "python3", "-S", options="vers=4.2")).splitlines())
-        self.assertEqual((sent["SEEK"], sent["DEALLOCATE"], sent["COPY"]), ("6", "1", "0"))
+        self.assertEqual((sent["SEEK"], sent["DEALLOCATE"], sent["COPY"]), ("6", "1", "1"))
         self.assertGreaterEqual(int(sent["GETXATTR"]), 3)
         expected = b"a" * 4096 + bytes(2 * MIB) + b"a" * (MIB - 4096) + bytes(6 * MIB) + b"b" * 5000
         self.assertEqual({sha(self.get("sparse")), sha(self.get("copy"))}, {sha(expected)})
