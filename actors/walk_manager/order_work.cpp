@@ -18,7 +18,7 @@ constexpr std::int64_t clock_skew_ms_max = 15 * 60'000;
 bool ends_the_order(std::string_view code) {
   static const s3::names all{"InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken",
                              "InvalidToken",       "NoSuchBucket",          "PermanentRedirect",
-                             "NotImplemented",     "NoSuchSnapshot"};
+                             "NoSuchSnapshot"};
   return s3::contains(all, code);
 }
 
@@ -108,7 +108,8 @@ task<order_work::reply> order_work::send(root_calls::request request) {
     const auto error = s3::read_xml(report.body(), "Error");
     made.code = error ? error->text_of("Code") : "InternalError";
     made.message = error ? error->text_of("Message") : "the request has failed";
-    const auto is_busy = report.status() == 503;
+    // A new partition answers 501 until all its nodes have agreed to the release.
+    const auto is_busy = report.status() == 503 || report.status() == 501;
     if (!is_busy && !ends_the_order(made.code)) co_return made;
     if (made.code != "SlowDown" || tries == throttled_tries_max)
       throw jobs::failure{fmt::format("{} ({})", made.message, made.code), is_busy};
