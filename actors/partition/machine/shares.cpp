@@ -140,7 +140,7 @@ std::uint32_t end_shares(context& at, const google::protobuf::RepeatedPtrField<v
       at.store.erase(share_table, share_row(debt.loan(), run));
       if (!is_named(run)) *unused.add_runs() = run;
     }
-    if (!planted<"returned_pages_kept">()) at.bury(lender, unused);
+    at.bury(lender, unused);
     rows += debt.runs().size();
     ++done;
   }
