@@ -39,7 +39,7 @@ public:
     for (const auto& one : read.listed.objects())
       if (!holds_files_ || !one.etag().empty())
         (one.noncurrent() ? old : current).push_back(&one);
-      else if (!is_directory(one) || one.fingerprint() == 0)
+      else if (!is_directory(one) || one.fingerprint() == 0 || !s3::valid_utf8(one.key()))
         leave(one, "S3 does not show it, so remove it through NFS", made);
     // The old versions go first, so that none of them becomes visible meanwhile.
     co_await remove(old, read.pacing, made);

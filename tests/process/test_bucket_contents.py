@@ -110,7 +110,7 @@ class Contents(Served):
         self.put("own/a", "own/kept", "other")
         iam = self.client("iam")
         iam.create_user(UserName="ada")
-        for name, text in (("list", document("s3:ListBucket")), 
+        for name, text in (("list", document("s3:ListBucket")),
                            ("own", document("s3:DeleteObject", "arn:aws:s3:::photos/own/*")),
                            ("kept", document("s3:DeleteObject", "arn:aws:s3:::photos/own/kept", "Deny"))):
             iam.put_user_policy(UserName="ada", PolicyName=name, PolicyDocument=text)

@@ -6,6 +6,7 @@
 #include "runtime/crypto/hash.hpp"
 #include "tests/files/cluster_fixture.hpp"
 #include "tests/security/audit_world.hpp"
+#include "tests/trials/files/copy_requests.hpp"
 
 namespace dunlin::testkit {
 namespace {
@@ -417,7 +418,8 @@ TEST_F(AuditFiles, EachOperationThatChangesNamesOrPermissionsMakesOneRecord) {
 
   // A new operation must be tried above, or be listed as one that changes neither.
   const std::string others =
-      " ACCESS ALLOCATE BACKCHANNEL_CTL BIND_CONN_TO_SESSION CLOSE COMMIT COPY CREATE_SESSION "
+      " ACCESS ALLOCATE BACKCHANNEL_CTL BIND_CONN_TO_SESSION CLOSE COMMIT CLONE COPY "
+      "CREATE_SESSION "
       "DEALLOCATE DELEGRETURN "
       "DESTROY_CLIENTID DESTROY_SESSION EXCHANGE_ID FREE_STATEID GETATTR GETFH GETXATTR LISTXATTRS "
       "LOCK LOCKT LOCKU LOOKUP LOOKUPP NVERIFY OPEN_CONFIRM OPEN_DOWNGRADE PUTFH PUTPUBFH "
@@ -455,13 +457,10 @@ TEST_F(AuditAllFiles, ACopyAndAReadWithoutAnOpenAreRecordedAtTheirSource) {
   run(client.read(from, 0, 4));
   EXPECT_THAT(news(shown), ElementsAre("READ" + read));
   client.minor = 2;
-  auto copying = nfs::on(from);
-  copying.add(nfs::op::savefh);
-  copying.add(nfs::op::putfh).opaque(to.handle);
-  copying.add(nfs::op::copy).fixed(from.state).fixed(to.state).u64(0).u64(0).u64(0);
-  copying.out.flag(true).flag(true).u32(0);
-  run(client.call(copying));
+  run(client.call(copying(nfs::op::copy, from, to)));
   EXPECT_THAT(news(shown), ElementsAre("COPY" + read));
+  run(client.call(copying(nfs::op::clone, from, to)));
+  EXPECT_THAT(news(shown), ElementsAre("CLONE" + read));
   run(client.remove(root, "copy"));
   EXPECT_THAT(news({"category", "key"}), ElementsAre("deletion copy"));
 }

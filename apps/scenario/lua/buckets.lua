@@ -42,7 +42,8 @@ end
 D.verb("empty_bucket(BUCKET [, OPTIONS])", "Removes all its versions and uploads. Returns .state, .removed, .left and .first_left.",
   function(bucket, options) return run_order("dunlin-empty", bucket, options) end)
 
-D.verb("rewind_bucket(BUCKET, TO [, OPTIONS])", "Puts it back as it was at a .modified_ms of its inventory, or in the snapshot of that name. Also returns .restored, .begun_ms and .undo_snapshot.",
+D.verb("rewind_bucket(BUCKET, TO [, OPTIONS])",
+  "Puts it back as it was at a .modified_ms of its inventory, or in the snapshot of that name. Also returns .restored, .begun_ms and .undo_snapshot.",
   function(bucket, to, options)
     if type(to) == "string" then return run_order("dunlin-rewind", bucket, options, nil, to) end
     return run_order("dunlin-rewind", bucket, options, ("%d"):format(D.check(to, "number", "a time in ms")))

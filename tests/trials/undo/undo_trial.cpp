@@ -15,6 +15,8 @@
 #include <fmt/format.h>
 #include <boost/json.hpp>
 
+#include <ranges>
+
 namespace dunlin::testkit {
 namespace {
 
