@@ -6,10 +6,10 @@
 
 namespace dunlin::machine {
 
-/// The next two need this.
+/// Returns whether the history can show that time. Call find_past() and past_parts() only then.
 bool shows_past(const context& at, std::string_view bucket_id, std::int64_t time_ms);
 
-/// Its row is the one under which its body lies now.
+/// Returns the key's object of that time. Its `row` names the place of its body in table::bodies.
 std::optional<current_object> find_past(const context& at, object_name name, std::int64_t time_ms);
 std::vector<v1::PartRecord> past_parts(const context& at, const std::string& upload,
                                        std::int64_t time_ms);
