@@ -55,11 +55,13 @@ task<walks::Order> named_order(context& c) {
 task<std::string> read_some(context& c, walks::walk_options options,
                             std::function<bool(const v1::QueryReply&)> visit) {
   options.with_uploads = false;
+  // A rewind of files also lists the first entry beyond the longest key.
+  const auto path_bytes_max = key_bytes_max + (holds_files(c) ? files::name_bytes_max + 1 : 0);
   walks::Position position;
   auto& piece = *position.add_pieces();
   if (const auto token = crypto::from_hex(c.where.value("after"));
       !token || !piece.ParseFromString(*token) || piece.stage() != walks::Piece::VERSIONS ||
-      !piece.from().empty() || piece.after().size() > key_bytes_max)
+      !piece.from().empty() || piece.after().size() > path_bytes_max)
     throw invalid_argument("after", "", "Give the `next` of the page before.");
   const walks::source from{
       .ask = [&](v1::PartitionQuery query) { return ask_bucket(c, std::move(query)); },
