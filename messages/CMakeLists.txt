@@ -1,4 +1,6 @@
-set(protos backup balance cache common direct discovery folder inspect layout link node partition raft recovery region settings spool storage stored)
+# No request of a client uses the cold ones. They come last, because a linker keeps the first copy of each template.
+set(cold_protos backup discovery folder inspect layout node recovery region settings)
+set(protos balance cache common direct link partition raft spool storage stored ${cold_protos})
 set(staging ${CMAKE_CURRENT_BINARY_DIR}/staging)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)
@@ -16,8 +18,11 @@ add_custom_command(OUTPUT ${generated}
 add_library(dunlin_protocol STATIC ${generated})
 add_library(dunlin::protocol ALIAS dunlin_protocol)
 set_target_properties(dunlin_protocol PROPERTIES DUNLIN_COLD FALSE UNITY_BUILD OFF)  # each has the same tables of its own
-target_precompile_headers(dunlin_protocol PRIVATE <google/protobuf/descriptor.h> <google/protobuf/generated_message_reflection.h>
+target_precompile_headers(dunlin_protocol PRIVATE ${PROJECT_SOURCE_DIR}/tools/cmake/extern_templates.hpp
+  <google/protobuf/descriptor.h> <google/protobuf/generated_message_reflection.h>
   <google/protobuf/reflection_ops.h> <google/protobuf/wire_format.h>)
+list(TRANSFORM cold_protos REPLACE ".+" ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/\\0.pb.cc)
+set_source_files_properties(${cold_protos} PROPERTIES COMPILE_OPTIONS "${DUNLIN_COLD_OPTIONS}")
 target_compile_features(dunlin_protocol PUBLIC cxx_std_23)
 target_compile_options(dunlin_protocol PRIVATE ${DUNLIN_SHAREABLE})
 # Generated files include each other from the package's root; ours include them as messages/….

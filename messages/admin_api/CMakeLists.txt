@@ -1,1 +1,1 @@
-dunlin_protocol(admin_api)
+dunlin_protocol(admin_api COLD)

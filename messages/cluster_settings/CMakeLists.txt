@@ -1,1 +1,1 @@
-dunlin_protocol(cluster_settings)
+dunlin_protocol(cluster_settings COLD)

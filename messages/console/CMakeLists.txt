@@ -1,1 +1,1 @@
-dunlin_protocol(console)
+dunlin_protocol(console COLD)

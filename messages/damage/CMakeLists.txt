@@ -1,1 +1,1 @@
-dunlin_protocol(damage)
+dunlin_protocol(damage COLD)

@@ -1,1 +1,1 @@
-dunlin_protocol(declarations)
+dunlin_protocol(declarations COLD)

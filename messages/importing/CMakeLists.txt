@@ -1,1 +1,1 @@
-dunlin_protocol(importing)
+dunlin_protocol(importing COLD)

@@ -1,2 +1,2 @@
-dunlin_protocol(clock)
-dunlin_protocol(job_report)
+dunlin_protocol(clock COLD)
+dunlin_protocol(job_report COLD)

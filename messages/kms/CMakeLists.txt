@@ -1,2 +1,2 @@
-dunlin_protocol(kms_orders)
+dunlin_protocol(kms_orders COLD)
 dunlin_protocol(kms_records)

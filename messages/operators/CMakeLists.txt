@@ -1,2 +1,2 @@
-dunlin_protocol(operators)
+dunlin_protocol(operators COLD)
 dunlin_library(operator_rules COLD SOURCES rules.cpp sign_outs.cpp LINK dunlin::vocabulary dunlin::protocol dunlin::operators_protocol fmt::fmt)

@@ -1,5 +1,5 @@
 dunlin_protocol(shipping)
-dunlin_protocol(replication_orders)
+dunlin_protocol(replication_orders COLD)
 dunlin_protocol(transfers)
 target_link_libraries(dunlin_transfers_protocol PUBLIC dunlin::shipping_protocol)
 dunlin_library(replication_rules GROUP messages SOURCES rules.cpp

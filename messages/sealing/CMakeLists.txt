@@ -1,1 +1,1 @@
-dunlin_protocol(sealing)
+dunlin_protocol(sealing COLD)

@@ -1,1 +1,1 @@
-dunlin_protocol(secrets)
+dunlin_protocol(secrets COLD)

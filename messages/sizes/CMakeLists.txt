@@ -1,1 +1,1 @@
-dunlin_protocol(sizes)
+dunlin_protocol(sizes COLD)

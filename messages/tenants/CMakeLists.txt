@@ -1,5 +1,5 @@
 dunlin_protocol(usage)
-dunlin_protocol(tenant_orders)
-dunlin_protocol(account_orders)
-dunlin_protocol(file_limits)
+dunlin_protocol(tenant_orders COLD)
+dunlin_protocol(account_orders COLD)
+dunlin_protocol(file_limits COLD)
 target_link_libraries(dunlin_tenant_orders_protocol PUBLIC dunlin::file_limits_protocol)

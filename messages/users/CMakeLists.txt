@@ -1,1 +1,1 @@
-dunlin_protocol(user_names)
+dunlin_protocol(user_names COLD)

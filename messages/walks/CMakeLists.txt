@@ -1,1 +1,1 @@
-dunlin_protocol(walks)
+dunlin_protocol(walks COLD)

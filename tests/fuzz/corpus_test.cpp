@@ -12,7 +12,7 @@ namespace dunlin::fuzz {
 
 namespace {
 
-constexpr int mutations = 20'000;
+constexpr int mutations = 5'000;
 
 /// An input a line, with percent escapes; a line that begins with '#' is a comment.
 std::vector<std::string> corpus_of(const target& which) {

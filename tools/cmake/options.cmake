@@ -14,6 +14,8 @@ target_compile_options(dunlin_options INTERFACE -Wall -Wextra -Wpedantic ${stric
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC is a tenth faster when it collects its garbage only beyond 2 GiB.
   add_compile_options(--param=ggc-min-heapsize=1048576)
+  # Unoptimized code would otherwise instantiate and call std::move and std::forward.
+  add_compile_options(-ffold-simple-inlines)
   # -Og compiles a fifth faster than -O1.
   set(cold -Og)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)

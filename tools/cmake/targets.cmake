@@ -16,7 +16,8 @@ function(dunlin_headers name)
     set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER
       sh ${PROJECT_SOURCE_DIR}/tools/cmake/compile_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
   endif()
-  target_precompile_headers(${name} PRIVATE <algorithm> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <mutex>
+  target_precompile_headers(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tools/cmake/extern_templates.hpp
+    <algorithm> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <mutex>
     <optional> <random> <ranges> <set> <string> <thread> <variant> <vector> <boost/system/result.hpp> <fmt/format.h> ${ARG_HEADERS})
 endfunction()
 
@@ -104,17 +105,18 @@ function(dunlin_link target)
   target_sources(${target} PRIVATE ${hot} ${cold})
 endfunction()
 
-# dunlin_protocol(NAME): compiles NAME.proto of the current folder into dunlin::NAME_protocol. Only the targets that
-# include its header are built again when it changes.
+# dunlin_protocol(NAME [COLD]): compiles NAME.proto of the current folder into dunlin::NAME_protocol. Only the targets that
+# include its header are built again when it changes. COLD: no request of a client uses its messages.
 function(dunlin_protocol name)
+  cmake_parse_arguments(ARG "COLD" "" "" ${ARGN})
   set(source ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
   set(generated ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.h)
   add_custom_command(OUTPUT ${generated} DEPENDS ${source} VERBATIM
     COMMAND protobuf::protoc -I${PROJECT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/messages --cpp_out=${PROJECT_BINARY_DIR} ${source})
   add_library(dunlin_${name}_protocol STATIC ${generated})
   add_library(dunlin::${name}_protocol ALIAS dunlin_${name}_protocol)
-  set_target_properties(dunlin_${name}_protocol PROPERTIES DUNLIN_COLD FALSE)
-  target_compile_options(dunlin_${name}_protocol PRIVATE ${DUNLIN_SHAREABLE})
+  set_target_properties(dunlin_${name}_protocol PROPERTIES DUNLIN_COLD ${ARG_COLD})
+  target_compile_options(dunlin_${name}_protocol PRIVATE ${DUNLIN_SHAREABLE} "$<$<BOOL:${ARG_COLD}>:${DUNLIN_COLD_OPTIONS}>")
   target_link_libraries(dunlin_${name}_protocol PUBLIC dunlin::protocol)
   target_precompile_headers(dunlin_${name}_protocol REUSE_FROM dunlin_protocol)
 endfunction()

@@ -11,6 +11,7 @@ dunlin_test(test_commands
 # The same commands over nodes that only answer /status: supervision proven apart from the cluster.
 add_executable(fake_dunlin fake_dunlin.cpp)
 target_link_libraries(fake_dunlin PRIVATE dunlin::commands)
+target_compile_options(fake_dunlin PRIVATE ${DUNLIN_COLD_OPTIONS})
 add_test(NAME supervision COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/supervision_test.py -v)
 set_tests_properties(supervision PROPERTIES LABELS slow TIMEOUT 170
   ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:fake_dunlin>")

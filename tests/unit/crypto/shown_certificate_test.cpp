@@ -7,7 +7,9 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <ranges>
 
 using namespace dunlin;
 using namespace std::chrono_literals;
@@ -57,9 +59,9 @@ TEST_F(ShownCertificate, IsToldOfAMonthBeforeItEnds) {
   constexpr auto century = 100 * 366 * 24h;
   EXPECT_THAT(trouble("/s3/certificate.pem", "/s3/key.pem", century),
               Optional(HasSubstr(" ended on ")));
-  auto day = 0;  // the first on which something is said
-  while (!trouble("/s3/certificate.pem", "/s3/key.pem", day * 24h))
-    ++day;
+  const auto days = std::views::iota(0, 100 * 366);
+  const auto day = *std::ranges::partition_point(
+      days, [&](int one) { return !trouble("/s3/certificate.pem", "/s3/key.pem", one * 24h); });
   EXPECT_THAT(trouble("/s3/certificate.pem", "/s3/key.pem", day * 24h),
               Optional(HasSubstr(" ends on ")));
   EXPECT_THAT(trouble("/s3/certificate.pem", "/s3/key.pem", (day + 29) * 24h),
