@@ -6,6 +6,7 @@
 #include "messages/classes/policy.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/files/content_keys.hpp"
+#include "runtime/files/optimizer.hpp"
 #include "runtime/kms/data_keys.hpp"
 
 #include <fmt/format.h>
@@ -28,6 +29,7 @@ void copy_export(const FileSettings& from, FileSettings& to) {
   *to.mutable_rules() = from.rules();
   from.users().ByteSizeLong() > 0 ? to.mutable_users()->CopyFrom(from.users()) : to.clear_users();
   if (!from.stripe_mib().empty()) *to.mutable_stripe_mib() = from.stripe_mib();
+  keep_chosen(to, from);
 }
 
 void add_bucket(const cluster_client& cluster, BucketReport& report,

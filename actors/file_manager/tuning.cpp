@@ -15,6 +15,7 @@ static void take_given(const BucketOrder& order, FileSettings& settings) {
   if (given.leaf_entries() != 0) settings.set_leaf_entries(given.leaf_entries());
   if (given.congestion_threshold() != 0)
     settings.set_congestion_threshold(given.congestion_threshold());
+  keep_chosen(settings, given);
   if (order.automatic() != BucketOrder::UNCHANGED)
     settings.set_auto_tune(order.automatic() == BucketOrder::ON);
 }

@@ -13,8 +13,8 @@ constexpr std::uint32_t allow_and_deny_entries = 3;
 
 const bitmap write_only =
     bitmap_of({attr::time_access_set, attr::time_modify_set, attr::mode_umask});
-const bitmap settable =
-    write_only | bitmap_of({attr::size, attr::acl, attr::mode, attr::owner, attr::owner_group});
+const bitmap settable = write_only | bitmap_of({attr::size, attr::acl, attr::mode, attr::owner,
+                                                attr::owner_group, attr::time_create});
 const bitmap from_quota = bitmap_of({attr::files_avail, attr::files_free, attr::files_total,
                                      attr::space_avail, attr::space_free, attr::space_total});
 
@@ -102,7 +102,10 @@ constexpr attribute attribute_table[]{
     {attr::maxname, always<name_bytes_max>},
     {attr::maxread, [](sink out, source) { out.u64(io_bytes_max); }},
     {attr::maxwrite, [](sink out, source) { out.u64(io_bytes_max); }},
-    {attr::mode, [](sink out, source of) { out.u32(of.file.mode()); }},
+    {attr::mode,
+     [](sink out, source of) {
+       out.u32(of.file.has_shown_mode() ? of.file.shown_mode() : of.file.mode());
+     }},
     {attr::no_trunc, always<1>},
     {attr::numlinks, [](sink out, source of) { out.u32(of.file.links()); }},
     {attr::owner, [](sink out, source of) { write_owner(out, of.asker, of.file); }},
@@ -113,6 +116,7 @@ constexpr attribute attribute_table[]{
     {attr::space_total, [](sink out, source of) { out.u64(total_bytes(of)); }},
     {attr::space_used, [](sink out, source of) { out.u64(of.file.used()); }},
     {attr::time_access, [](sink out, source of) { write_time(out, of.file.atime()); }},
+    {attr::time_create, [](sink out, source of) { write_time(out, of.file.birth()); }},
     {attr::time_delta, [](sink out, source) { out.u64(0).u32(1'000'000); }},
     {attr::time_metadata, [](sink out, source of) { write_time(out, of.file.ctime()); }},
     {attr::time_modify, [](sink out, source of) { write_time(out, of.file.mtime()); }},
@@ -131,19 +135,28 @@ const bitmap& readable() {
   return all;
 }
 
+std::uint32_t read_mode(rpc::reader& in) {
+  const auto mode = in.u32();
+  require(mode <= 07777, ERR_INVAL);
+  return mode;
+}
+
 /// RFC 8275.
 void read_mode_and_umask(rpc::reader& in, Attributes& into) {
-  const auto mode = in.u32(), umask = in.u32();
+  const auto mode = read_mode(in), umask = in.u32();
   require(!into.has_mode() && umask <= 0777, ERR_INVAL);
   into.set_mode(mode & ~umask);
   into.set_unmasked_mode(mode & 0777U);
 }
 
+void read_time(rpc::reader& in, Time& into) {
+  into.set_seconds(static_cast<std::int64_t>(in.u64()));
+  into.set_nanos(in.u32());
+  require(into.nanos() < 1'000'000'000, ERR_INVAL);
+}
+
 void read_new_time(rpc::reader& in, Attributes::NewTime& into) {
-  if (!in.flag()) return;
-  into.mutable_time()->set_seconds(static_cast<std::int64_t>(in.u64()));
-  into.mutable_time()->set_nanos(in.u32());
-  require(into.time().nanos() < 1'000'000'000, ERR_INVAL);
+  if (in.flag()) read_time(in, *into.mutable_time());
 }
 
 }  // namespace
@@ -175,8 +188,9 @@ task<v1::Quota> quota_for(compound& c, const bitmap& wanted) {
 }
 
 void write_attributes(rpc::writer& out, const bitmap& wanted, const attribute_source& from) {
-  const auto given =
+  auto given =
       wanted & readable_in(from.minor) & ~hidden_attributes(from.asker, from.in, from.file);
+  if (!from.file.has_birth()) given.reset(attr::time_create);
   write_bitmap(out, given);
   const auto start = out.u32(0).bytes.size();
   for (const auto& one : attribute_table)
@@ -191,10 +205,11 @@ bitmap read_attributes(rpc::reader& in, Attributes& into) {
   require((given & ~settable).none(), ERR_INVAL);
   if (given[attr::size]) into.set_size(values.u64());
   if (given[attr::acl]) read_acl(values, *into.mutable_acl());
-  if (given[attr::mode]) into.set_mode(values.u32());
+  if (given[attr::mode]) into.set_mode(read_mode(values));
   if (given[attr::owner]) read_owner(values, into);
   if (given[attr::owner_group]) read_group(values, into);
   if (given[attr::time_access_set]) read_new_time(values, *into.mutable_atime());
+  if (given[attr::time_create]) read_time(values, *into.mutable_birth());
   if (given[attr::time_modify_set]) read_new_time(values, *into.mutable_mtime());
   if (given[attr::mode_umask]) read_mode_and_umask(values, into);
   require(values.left() == 0, ERR_BADXDR);

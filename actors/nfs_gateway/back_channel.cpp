@@ -10,6 +10,7 @@ static constexpr std::size_t waiting_callbacks_max = 4096, introduced_max = 64;
 void back_channel::bind(std::weak_ptr<rpc::back_link> to, std::uint64_t connection) {
   link = std::move(to);
   ++binding;
+  bound_connection = connection;
   is_in_step = is_faulty = is_sending = false;
   asked_at.reset();
   introduce(connection);
@@ -29,8 +30,8 @@ std::uint32_t back_channel::status(const files::BackChannel& record, std::string
                                    std::uint64_t connection, time now) const {
   if (record.node().empty()) return 0;
   if (is_faulty) return status_flag::back_channel_fault;
-  // Another node may have the channel. A new connection may be that one after a move, or another
-  // of the same client. The client's BIND_CONN_TO_SESSION tells them apart.
+  // Another node may have the channel. A new connection may replace that one, or be another of
+  // the same client. The client's BIND_CONN_TO_SESSION tells them apart.
   const auto is_up = record.node() == node ? is_open(now) : introduced_.contains(connection);
   return is_up ? 0 : status_flag::path_down | status_flag::session_path_down;
 }

@@ -31,7 +31,7 @@ struct back_channel {
   void finish(bool was_taken, time now);
 
   std::weak_ptr<rpc::back_link> link;
-  std::uint64_t binding = 0;
+  std::uint64_t binding = 0, bound_connection = 0;
   std::uint32_t sequence = 0;  ///< the client's slot has reached this number
   bool is_in_step = false;     ///< false: the slot may be further on
   bool is_faulty = false;      ///< the slot's number could not be found

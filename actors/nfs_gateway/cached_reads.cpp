@@ -50,8 +50,10 @@ bool is_known_read_open(compound& c, const StateId& state) {
   const auto& known = session->read_opens;
   if (!c.file().in || known.empty() || c.credential.proven()) return false;
   const auto found = known.find({c.file().in->id, c.file().number});
-  return found != known.end() && found->second.number() == state.number() &&
-         (state.seqid() == 0 || state.seqid() == found->second.seqid());
+  if (found == known.end()) return false;
+  const auto& [open, user] = found->second;
+  return open.number() == state.number() && user == c.credential.uid() &&
+         (state.seqid() == 0 || state.seqid() == open.seqid());
 }
 
 Query cell_item(const file_ref& file, std::uint64_t index) {
@@ -248,7 +250,7 @@ void note_open(compound& c, const StateId& state, std::uint32_t access) {
   const auto session = c.session->lock();
   auto& known = session->read_opens;
   if (known.size() == read_opens_max) known.erase(known.begin());
-  known[{c.file().in->id, c.file().number}] = state;
+  known[{c.file().in->id, c.file().number}] = {state, c.credential.uid()};
 }
 
 void forget_open(compound& c) {

@@ -26,7 +26,8 @@ task<SessionReply> register_client(compound& c, SessionCommand& command) {
 }
 
 task<void> ops::exchange_id(compound& c) {
-  constexpr std::uint32_t known_flags = 0x4007'0107, update = 1U << 30U;
+  constexpr std::uint32_t flags_of_4_1 = 0x4007'0103, fences = 4, update = 1U << 30U;
+  const auto known_flags = flags_of_4_1 | (c.minor >= 2 ? fences : 0);
   constexpr std::uint32_t without_pnfs = 1U << 16U, confirmed = 1U << 31U;
   SessionCommand command;
   auto& wish = *command.mutable_exchange()->mutable_client();

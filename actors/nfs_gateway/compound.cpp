@@ -220,6 +220,8 @@ StateId read_state(compound& c, const file_ref* instead_of_current) {
   require(state.number() != 0 && file.in && (c.minor == 0 || tag == file.in->tag()),
           ERR_BAD_STATEID);
   if (c.minor > 0) return state;
+  // In NFSv4.0, the seqid 0 does not stand for the current one, but is older than all.
+  if (state.seqid() == 0) state.set_seqid(UINT32_MAX);
   c.client = rpc::reader(tag).u32();
   c.has_client_from_state = true;
   require(c.client != 0, ERR_BAD_STATEID);

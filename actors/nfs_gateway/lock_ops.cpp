@@ -24,7 +24,13 @@ task<void> ops::lock(compound& c) {
   *command.mutable_state() = read_state(c);
   c.in.u32();
   if (has_new_owner) command.mutable_lock()->set_owner(read_state_owner(c));
-  require(!reclaims, ERR_NO_GRACE);
+  if (reclaims && has_states(c.file())) {
+    Query query;
+    *query.mutable_state() = command.state();
+    *query.mutable_reclaim_lock() = command.lock();
+    const auto reply = co_await reclaim(c, query);
+    co_return write_state(c, reply.state());
+  }
   if (type >= waiting_read_lock) {
     const auto mount = mount_for_callbacks(c);
     if (mount) *command.mutable_wishes()->mutable_mount() = *mount;

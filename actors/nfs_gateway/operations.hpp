@@ -49,6 +49,10 @@ std::optional<Mount> mount_for_callbacks(compound& c);
 /// Sends the command about the current file, and writes the stateid of its reply. The open that it
 /// names is no longer ordinary.
 task<void> change_state(compound& c, Command& command);
+/// The opens and locks of a snapshot's files are not stored.
+inline bool has_states(const file_ref& file) { return !file.in || !file.in->live; }
+/// Returns the state that the client still holds, or refuses with ERR_NO_GRACE.
+task<Reply> reclaim(compound& c, Query& query);
 
 }  // namespace dunlin::nfs
 

@@ -159,7 +159,7 @@ bitmap hidden_attributes(const compound& c, const volume* in, const Inode& file)
   static const auto of_stat =
       bitmap_of({attr::change, attr::size, attr::filehandle, attr::mode, attr::numlinks,
                  attr::owner, attr::owner_group, attr::rawdev, attr::space_used, attr::time_access,
-                 attr::time_metadata, attr::time_modify});
+                 attr::time_create, attr::time_metadata, attr::time_modify});
   if (in && in->settings.handle_key().empty()) return bitmap_of({attr::filehandle, attr::acl});
   if (!file.has_acl()) return {};
   // The listing of the exports has not checked their flavors.

@@ -71,19 +71,42 @@ BackChannel read_callback_parameters(rpc::reader& in) {
 void name_connection(const compound& c, BackChannel& back) {
   back.set_node(c.node.options.node);
   back.set_secure(c.request.secure);
+  back.set_peer(c.request.peer);
+}
+
+SessionCommand binding_of(const compound& c, const SessionId& id) {
+  SessionCommand command;
+  *command.mutable_bind() = served_here(c, id);
+  name_connection(c, *command.mutable_bind()->mutable_back());
+  return command;
 }
 
 /// Returns false if the session can have no back channel.
 task<bool> take_back_channel(compound& c, SessionId id) {
   if (c.request.back.expired()) co_return false;
-  SessionCommand command;
-  *command.mutable_bind() = served_here(c, id);
-  name_connection(c, *command.mutable_bind()->mutable_back());
+  const auto command = binding_of(c, id);
   const auto now = c.node.now();
   const auto reply = co_await call(c.cluster, command);
   if (reply.error() != OK || !reply.session().has_back()) co_return false;
   bind_back_channel(c, keep_session(c, reply, now), false);
   co_return true;
+}
+
+/// A client does not notice that its connection has moved, so its back channel must follow by
+/// itself. Returns whether the root partition still names another node for it.
+bool follow_moved_channel(compound& c, const session_table::entry& session) {
+  auto is_new = false, is_elsewhere = false;
+  {
+    const auto held = session->lock();
+    const auto& back = held->record.back();
+    if (back.peer() != c.request.peer || back.node().empty() || c.request.back.expired() ||
+        (back.secure() && !c.request.secure))
+      return false;
+    is_new = held->back.binding == 0 || held->back.bound_connection < c.request.connection;
+    is_elsewhere = back.node() != c.node.options.node;
+  }
+  if (is_new) bind_back_channel(c, session, false);
+  return is_elsewhere;
 }
 
 /// Checks a SEQUENCE against its slot. Returns whether it leaves a gap that no move explains yet.
@@ -128,7 +151,9 @@ task<void> ops::create_session(compound& c) {
   const auto fore = read_channel(c.in), back = read_channel(c.in);
   auto callbacks = read_callback_parameters(c.in);
   require((flags & ~known_flags) == 0 && fore.slots() > 0 && fore.operations() > 0, ERR_INVAL);
-  require(std::min(fore.request_bytes(), fore.reply_bytes()) >= message_bytes_min, ERR_TOOSMALL);
+  require(std::min({fore.request_bytes(), fore.reply_bytes(), back.request_bytes(),
+                    back.reply_bytes()}) >= message_bytes_min,
+          ERR_TOOSMALL);
   *wish.mutable_session() = served_here(c, id);
   *wish.mutable_session()->mutable_channel() = fore;
   callbacks.set_minor(c.minor);
@@ -167,6 +192,12 @@ task<void> ops::sequence(compound& c) {
   if (has_gap) {
     session = co_await adopt(c, id);
     require(session->lock()->record.adoptions() > 0, ERR_SEQ_MISORDERED);
+  }
+  if (follow_moved_channel(c, session)) {
+    const auto command = binding_of(c, id);
+    const auto reply = co_await call(c.cluster, command);
+    require(reply.error() == OK, reply.error());
+    session = keep_session(c, reply, now);
   }
   const auto held = session->lock();
   take_slot(c, *held, number);

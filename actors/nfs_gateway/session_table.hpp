@@ -60,8 +60,10 @@ struct served_session {
   milliseconds informed_at{};
   /// The highest change attribute that the cache has given to the client, by bucket and shard.
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> seen_changes;
-  /// Opens for reading that the partition need not check again, by bucket id and inode.
-  std::map<std::pair<std::string, std::uint64_t>, files::StateId> read_opens;
+  /// Opens for reading that the partition need not check again, each with its user, by bucket id
+  /// and inode.
+  std::map<std::pair<std::string, std::uint64_t>, std::pair<files::StateId, std::uint32_t>>
+      read_opens;
   ordinary_opens opens;
   std::set<locked_file> locked_files;  ///< for NFSv4.0, as the next
   owner_table owners;

@@ -33,6 +33,7 @@ task<Reply> describe_snapshots(compound& c, const file_ref& about) {
   }
   auto& shown = *reply.mutable_inode();
   shown.set_mode(shown.mode() & 0555U);
+  if (shown.has_shown_mode()) shown.set_shown_mode(shown.shown_mode() & 0555U);
   shown.set_links(2 + list.all_size());
   shown.set_change(shown.change() + changed.tick());
   shown.mutable_mtime()->set_seconds(changed.time_ms() / 1000);

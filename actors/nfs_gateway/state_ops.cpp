@@ -1,5 +1,5 @@
-// Opens and delegations. Their state is replicated, so there is no grace period and nothing to
-// reclaim.
+// Opens and delegations. Their state is replicated, so there is no grace period.
+#include "actors/nfs_gateway/cached_reads.hpp"
 #include "actors/nfs_gateway/closes.hpp"
 #include "actors/nfs_gateway/operations.hpp"
 
@@ -63,12 +63,27 @@ task<void> require_reclaimed(compound& c) {
 
 /// A client that returns a delegation first tells the server of the opens that it has made under
 /// it.
-task<void> require_delegation(compound& c, StateId state) {
+task<void> require_delegation(compound& c, StateId state, const Command::Open& open) {
   Query query;
   *query.mutable_state() = std::move(state);
   query.mutable_test_state();
   const auto reply = co_await ask(c, c.file(), query);
-  require(reply.tested().delegation() != State::NO_DELEGATION, ERR_BAD_STATEID);
+  auto file = c.file().number;
+  if (open.has_name()) {
+    const auto found = co_await find_name(c, open.name());
+    file = found->inode().number();
+  }
+  require(reply.tested().delegation() != State::NO_DELEGATION && reply.tested().inode() == file,
+          ERR_BAD_STATEID);
+}
+
+task<Reply> reclaim_open(compound& c, const Command::Open& open) {
+  const auto wants_delegation = c.in.u32() != no_delegation;
+  Query query;
+  *query.mutable_reclaim_open() = open;
+  auto reply = co_await reclaim(c, query);
+  if (!wants_delegation) reply.clear_delegation();
+  co_return reply;
 }
 
 /// Asks the partition for a confirmation or a delegation. Returns whether the client can be called.
@@ -175,6 +190,15 @@ task<void> change_state(compound& c, Command& command) {
   write_state(c, reply.state());
 }
 
+task<Reply> reclaim(compound& c, Query& query) {
+  try {
+    co_return co_await ask(c, c.file(), query);
+  } catch (const refusal& why) {
+    // A leader of release 22 does not know the query.
+    throw refusal{why.code == ERR_INVAL ? ERR_NO_GRACE : why.code};
+  }
+}
+
 task<void> ops::open(compound& c) {
   constexpr std::uint32_t must_confirm = 2, posix_locks = 4, preserves_unlinked = 8,
                           notifies_of_locks = 0x20;
@@ -184,20 +208,21 @@ task<void> ops::open(compound& c) {
   wish.set_owner(read_state_owner(c));
   const auto given = c.in.flag() ? read_creation(c.in, c.minor, wish) : bitmap();
   const auto claim = c.in.u32(c.minor == 0 ? claim_former_name : claim_former_handle);
-  require(claim != claim_previous, ERR_NO_GRACE);
+  const auto reclaims = claim == claim_previous;
   require(claim != claim_former_name && claim != claim_former_handle, ERR_NOTSUPP);
   const auto is_delegated = claim == claim_delegated_name || claim == claim_delegated_handle;
   const auto has_name = claim == claim_name || claim == claim_delegated_name;
   require(c.minor > 0 || !is_delegated, ERR_BAD_STATEID);
-  require(has_name || !wish.has_create(), ERR_INVAL);
+  require(has_name || reclaims || !wish.has_create(), ERR_INVAL);
   const auto claimed = is_delegated ? read_state(c) : StateId();
   if (has_name) wish.set_name(read_name(c));
   if (wish.has_create() || (wish.access() & share_write) != 0) require_writable(c.file());
-  co_await require_reclaimed(c);
-  if (is_delegated) co_await require_delegation(c, claimed);
+  if (!reclaims) co_await require_reclaimed(c);
+  if (is_delegated) co_await require_delegation(c, claimed, wish);
   wish.set_checks_own(true);
   const auto calls_back = add_wishes(c, command, is_delegated ? wants_none : delegation);
-  const auto reply = co_await send_open(c, command);
+  auto opening = reclaims && has_states(c.file()) ? reclaim_open(c, wish) : send_open(c, command);
+  const auto reply = co_await opening;
   if (reply.created()) {
     const auto usage = c.node.shared->usage.lock();
     auto& used = (*usage)[c.file().in->id];

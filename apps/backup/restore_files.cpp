@@ -25,6 +25,7 @@ files::Attributes attributes_of(const files::Inode& saved) {
   if (saved.has_acl()) *made.mutable_acl() = saved.acl();
   *made.mutable_atime()->mutable_time() = saved.atime();
   *made.mutable_mtime()->mutable_time() = saved.mtime();
+  if (saved.has_birth()) *made.mutable_birth() = saved.birth();
   if (saved.type() == files::REGULAR) made.set_size(saved.size());
   return made;
 }
@@ -35,6 +36,7 @@ occupant occupant_of(const files::Inode& there, const files::Inode& saved) {
   const auto essence = [](const files::Inode& file) {
     auto attributes = attributes_of(file);
     attributes.clear_atime();
+    attributes.clear_birth();
     return std::tuple(file.type(), file.size(), file.has_xattrs(), attributes.SerializeAsString());
   };
   const auto was_written =

@@ -88,8 +88,9 @@ void show_tuning(const BucketOrder& order, const BucketReport& report) {
                                       : "as in the topology file",
       set.auto_tune() ? "on" : "off");
   for (const auto& one : report.proposals())
-    std::cout << fmt::format("{} {} {}: {}\n", order.apply() ? "applied" : "proposed",
-                             one.setting(), one.value(), one.reason());
+    std::cout << fmt::format(
+        "{} {} {}: {}\n", order.apply() ? "applied" : "proposed", one.setting(),
+        one.value() == 0 ? "default" : std::to_string(one.value()), one.reason());
   if (report.proposals().empty()) std::cout << "the optimizer proposes no change\n";
 }
 

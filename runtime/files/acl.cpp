@@ -4,6 +4,7 @@
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace dunlin::files::acl {
 
@@ -80,6 +81,28 @@ void set_permission_bits(Inode& file, std::uint32_t bits) {
   file.set_mode((file.mode() & ~0777U) | bits);
 }
 
+/// Returns the three bits of a mode that entries for named users and groups allow at most.
+std::uint32_t named_bits(const Acl& stored) {
+  std::uint32_t allowed = 0, barred = 0, bits = 0;
+  for (const auto& one : stored.entries()) {
+    if (!is_effective(one)) continue;
+    if (one.denies() && one.who() == Ace::EVERYONE) barred |= one.mask();
+    if (!one.denies() && !is_in_mode(one)) allowed |= one.mask() & ~barred;
+  }
+  for (const auto bit : {may_read, may_write, may_execute})
+    if ((allowed & rights_in(bit)) != 0) bits |= bit;
+  return bits;
+}
+
+/// A group bit that named entries account for only limits those. The file's own group gets it too
+/// if it is among `kept`, or if an entry or the bits for all others give it to that group.
+void apply_shown_mode(Inode& file, std::uint32_t mode, std::uint32_t kept) {
+  const auto of_group = kept | mode_from(file.acl()) >> 3U | mode;
+  file.set_mode(mode);
+  follow_mode(file);
+  file.set_mode(mode & ~((named_bits(file.acl()) & ~of_group) << 3U));
+}
+
 /// Builds the ACL that a mode makes of stored entries (section 6.4.1.1). The owner's entries come
 /// first, so that the mode alone decides for the owner. Those of the group and everyone come last.
 class masked_acl {
@@ -90,6 +113,8 @@ public:
         other_(rights_in(mode)),
         limit_(rights_in(stored.limit())),
         named_(limit_) {
+    for (const auto& one : stored.entries())
+      if (is_effective(one) && one.denies()) denied_[{one.who(), one.id()}] |= one.mask();
     add(new_entry(Ace::OWNER, owner_ | owner_rights));
     add(new_entry(Ace::OWNER, (group_ | other_ | limit_) & ~owner_, true));
     for (const auto& one : stored.entries())
@@ -137,13 +162,18 @@ private:
     }
     if (is_in_mode(one)) return is_inheritable(now) ? entries.push_back(now) : add(now);
     entries.push_back(now);
+    if (one.denies()) return;
+    // Only the last entry can allow these rights, so one denial is enough, wherever it stands.
+    auto& denied = denied_[{one.who(), one.id()}];
     now.clear_flags();
     now.set_denies(true);
-    now.set_mask(other_ & ~limit_);
-    if (!one.denies()) add(now);
+    now.set_mask(other_ & ~limit_ & ~denied);
+    denied |= now.mask();
+    add(now);
   }
 
   std::uint32_t owner_, group_, other_, limit_, named_, denied_to_group_ = 0;
+  std::map<std::pair<Ace::Who, std::uint32_t>, std::uint32_t> denied_;
 };
 
 bool is_same_entry(const Ace& a, const Ace& b) {
@@ -231,6 +261,22 @@ void assign(Inode& file, const Acl& wanted) {
   put_acl(file, std::ranges::equal(wanted.entries(), plain, is_same_entry) ? nullptr : &wanted);
 }
 
+std::uint32_t shown_mode(const Inode& file) {
+  const auto& stored = file.acl();
+  const auto added = (named_bits(stored) & (stored.has_limit() ? stored.limit() : 7U)) << 3U;
+  // A write would leave the set-group-id bit of such a file, so it must not become a program.
+  const auto runs_anew = file.type() != DIRECTORY && (added & ~file.mode() & 0010U) != 0;
+  return (file.mode() | added) & ~(runs_anew ? 02000U : 0U);
+}
+
+void change_mode(Inode& file, std::uint32_t mode) {
+  const auto before = file.mode();
+  if (((shown_mode(file) ^ mode) & 0777U) == 0)
+    file.set_mode((mode & ~0777U) | (before & 0777U));
+  else
+    apply_shown_mode(file, mode, before >> 3U & ~before);
+}
+
 void follow_mode(Inode& file) {
   if (file.acl().entries().empty()) return file.clear_acl();
   file.mutable_acl()->set_limit(file.mode() >> 3U & 7U);
@@ -240,8 +286,9 @@ void inherit(const Inode& directory, Inode& file) {
   if (take_inheritable(directory, file)) set_permission_bits(file, mode_from(file.acl()));
 }
 
-void inherit_under_mode(const Inode& directory, Inode& file) {
-  if (take_inheritable(directory, file)) follow_mode(file);
+void inherit_under_mode(const Inode& directory, Inode& file, bool is_shown) {
+  if (!take_inheritable(directory, file)) return;
+  is_shown ? apply_shown_mode(file, file.mode(), 0) : follow_mode(file);
 }
 
 void inherit_without_umask(const Inode& directory, Inode& file, std::uint32_t unmasked) {

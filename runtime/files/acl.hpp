@@ -49,13 +49,19 @@ std::vector<Ace> entries_of(const Inode& file);
 /// the mode is not stored. Throws a refusal for flags that the file's type cannot have.
 void assign(Inode& file, const Acl& wanted);
 
-/// Must follow each change of the mode.
+/// Returns the mode that clients see. Its group bits also have what entries for named users and
+/// groups allow, so that a program can copy it without shutting those out.
+std::uint32_t shown_mode(const Inode& file);
+/// Sets the mode that clients see. If its permission bits are as before, no rights change.
+void change_mode(Inode& file, std::uint32_t mode);
+/// Must follow any other change of the mode.
 void follow_mode(Inode& file);
 
 /// These three give a new file the inheritable entries of its directory. If there are none, they
 /// change nothing. The first derives the mode from the entries, and the second keeps it.
 void inherit(const Inode& directory, Inode& file);
-void inherit_under_mode(const Inode& directory, Inode& file);
+/// `is_shown`: the file's mode is meant as shown_mode() has it.
+void inherit_under_mode(const Inode& directory, Inode& file, bool is_shown);
 /// The owner gets the bits of `unmasked`. All others get what both the entries and those bits give.
 void inherit_without_umask(const Inode& directory, Inode& file, std::uint32_t unmasked);
 

@@ -14,4 +14,7 @@ Usage recent_usage(const Usage& before, const Usage& more);
 /// Changes the settings, and says why. Too few measurements give no proposal.
 std::vector<BucketReport::Proposal> optimize(FileSettings& settings, const Usage& used);
 
+/// Keeps the optimizer from taking back the values that somebody has set by hand.
+void keep_chosen(FileSettings& settings, const FileSettings& chosen);
+
 }  // namespace dunlin::files

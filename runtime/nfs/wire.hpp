@@ -49,8 +49,8 @@ enum : std::uint32_t {
   files_total = 23, homogeneous = 26, maxfilesize = 27, maxlink = 28, maxname = 29, maxread = 30,
   maxwrite = 31, mode = 33, no_trunc = 34, numlinks = 35, owner = 36, owner_group = 37, rawdev = 41,
   space_avail = 42, space_free = 43, space_total = 44, space_used = 45, time_access = 47,
-  time_access_set = 48, time_delta = 51, time_metadata = 52, time_modify = 53, time_modify_set = 54,
-  mounted_on_fileid = 55, suppattr_exclcreat = 75, xattr_support = 82,
+  time_access_set = 48, time_create = 50, time_delta = 51, time_metadata = 52, time_modify = 53,
+  time_modify_set = 54, mounted_on_fileid = 55, suppattr_exclcreat = 75, xattr_support = 82,
 };
 }
 // clang-format on

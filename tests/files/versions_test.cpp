@@ -185,6 +185,22 @@ TEST(Optimizer, F22_EachKindOfSettingFollowsItsMeasurement) {
   used.set_chained_creations(700);
   EXPECT_EQ(proposed(), "patches=8 leaf-entries=65536 ");
   EXPECT_EQ(proposed(), "");
+
+  // The changes have cured their symptoms, but the load is the same.
+  used.set_reads(10'000);
+  used.clear_slow_reads();
+  used.clear_chained_creations();
+  EXPECT_EQ(proposed(), "");
+
+  const auto tuned = settings;
+  used.Clear();
+  used.set_reads(10'000);
+  EXPECT_EQ(proposed(), "stripes=0 leaf-entries=0 congestion-threshold=0 ");
+  EXPECT_EQ(settings.ShortDebugString(), "patches: 8");
+
+  settings = tuned;
+  keep_chosen(settings, tuned);
+  EXPECT_EQ(proposed(), "");
 }
 
 }  // namespace dunlin::testkit

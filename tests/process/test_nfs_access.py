@@ -76,7 +76,10 @@ class Access(unittest.TestCase):
         self.expect(groups="yes")
 
     def test_F24_nfs4_setfacl_grants_denies_and_is_inherited(self):
-        self.expect(setfacl="A::bob@dunlin.test:rwatTnNcCy 600", inherited="secret more", denied="1", obeyed="no")
+        self.expect(setfacl="A::bob@dunlin.test:rwatTnNcCy 660", inherited="secret more", denied="1", obeyed="no")
+
+    def test_F24_a_shared_directory_keeps_working_after_sed_chmod_and_cp(self):
+        self.expect(tools="", team="two more")
 
     def test_F16_only_the_clients_root_can_change_an_upload(self):
         self.expect(upload="65534:65534:644", overwrite="no", chmod="yes")

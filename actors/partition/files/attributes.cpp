@@ -24,11 +24,13 @@ static void change_owner(const Caller& who, Inode& file, const Attributes& wish)
   drop_privileges(file);
 }
 
-static void change_mode(const Caller& who, Inode& file, std::uint32_t mode) {
+/// `is_chmod`: the mode is meant as acl::shown_mode() has it, and not as it is stored.
+static void change_mode(const Caller& who, Inode& file, std::uint32_t mode, bool is_chmod) {
   require(acl::judge(who, file).allows(acl::write_acl), ERR_PERM);
   if (who.uid() != 0 && !is_in_group(who, file.gid())) mode &= ~set_gid;
   // Only the owner may make a program run as the owner or the group.
   if (!owns(who, file)) mode &= file.mode() | ~(set_uid | set_gid);
+  if (is_chmod) return acl::change_mode(file, mode & 07777U);
   file.set_mode(mode & 07777U);
   acl::follow_mode(file);
 }
@@ -50,7 +52,12 @@ void change_attributes(transaction& tx, const Caller& who, Inode& file, const At
   }
   if (wish.has_uid() || wish.has_gid()) change_owner(who, file, wish);
   const auto may_write_acl = wish.has_acl() && acl::judge(who, file).allows(acl::write_acl);
-  if (wish.has_mode() && file.type() != SYMLINK) change_mode(who, file, wish.mode());
+  if (wish.has_mode() && file.type() != SYMLINK)
+    change_mode(who, file, wish.mode(), tx.has_rules_of_23() && !wish.has_acl());
+  if (wish.has_birth() && tx.has_rules_of_23()) {
+    require(acl::judge(who, file).allows(acl::write_attributes), ERR_PERM);
+    *file.mutable_birth() = wish.birth();
+  }
   if (wish.has_atime()) *file.mutable_atime() = new_time(tx, who, file, wish.atime(), false);
   if (wish.has_mtime())
     *file.mutable_mtime() = new_time(tx, who, file, wish.mtime(), wish.has_size());

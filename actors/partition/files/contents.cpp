@@ -87,7 +87,7 @@ void set_size(transaction& tx, Inode& file, std::uint64_t size) {
   require(size <= file.size() || !file.trimming(), ERR_TRIMMING);
   file.set_size(size);
   file.set_content_tick(tx.next_tick());
-  *file.mutable_mtime() = tx.now();
+  *file.mutable_mtime() = tx.now_after(file.ctime());
 }
 
 /// Leaves out the tail that a hole or a truncation has cut off. A damaged body stays damaged.

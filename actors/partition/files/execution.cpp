@@ -2,10 +2,10 @@
 
 #include "actors/partition/files/chain_steps.hpp"
 #include "actors/partition/files/delegations.hpp"
-#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/files/clients.hpp"
+#include "runtime/files/acl.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -40,6 +40,17 @@ bool guarded(Reply& reply, const std::function<void()>& operation) {
     reply.set_transaction(with.transaction);
   }
   return false;
+}
+
+/// Gives the inodes of a reply the form that clients see.
+void present_inodes(const view& in, Reply& reply) {
+  const auto present = [&](Inode& file) {
+    file.clear_names();
+    if (file.has_acl() && in.has_rules_of_23()) file.set_shown_mode(acl::shown_mode(file));
+  };
+  if (reply.has_inode()) present(*reply.mutable_inode());
+  for (auto& one : *reply.mutable_entries())
+    present(*one.mutable_inode());
 }
 
 /// Makes an NFS operation run at most once, through however many access nodes it comes.
@@ -125,7 +136,7 @@ void run_once(transaction& tx, const Command& command, Reply& reply) {
     charge_quotas(tx);
     delegations = delegations_in_the_way(tx);
     require(delegations.empty(), ERR_DELAY);
-    leave_out_names(reply);
+    present_inodes(tx, reply);
     conclude();
   });
   if (has_run || is_internal(reply.error())) return;
@@ -183,7 +194,7 @@ void execute(const piece& here, const Query& query, Reply& reply) {
     transaction tx(source, query.plan(), nullptr);
     run_once(tx, query.plan(), reply);
   });
-  leave_out_names(reply);
+  present_inodes(view(source), reply);
   if (query.has_plan() && !must_repeat(reply)) reply.Clear();
   if (reply.error() == ERR_BUSY)
     *reply.mutable_piece() = here.described();

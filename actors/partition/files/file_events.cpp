@@ -133,10 +133,4 @@ void forget_name(Inode& file, std::uint64_t directory, const std::string& name) 
   if (found != file.names().end()) file.mutable_names()->erase(found);
 }
 
-void leave_out_names(Reply& reply) {
-  if (reply.has_inode()) reply.mutable_inode()->clear_names();
-  for (auto& one : *reply.mutable_entries())
-    one.mutable_inode()->clear_names();
-}
-
 }  // namespace dunlin::files

@@ -44,6 +44,5 @@ std::string path_of_directory(const view& in, std::uint64_t number);
 /// Returns whether the inode has changed.
 bool remember_name(Inode& file, std::uint64_t directory, const std::string& name);
 void forget_name(Inode& file, std::uint64_t directory, const std::string& name);
-void leave_out_names(Reply& reply);
 
 }  // namespace dunlin::files

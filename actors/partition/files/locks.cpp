@@ -78,6 +78,18 @@ void lock_range(transaction& tx, const Command& command, Reply& reply) {
   *reply.mutable_state() = store_locks(tx, locks);
 }
 
+void reclaim_lock(const view& in, const Query& query, Reply& reply) {
+  const auto& wanted = query.reclaim_lock().range();
+  const auto named = find_state(in, query.caller(), query.state(), query.inode());
+  const auto& owner = named.open() != 0 ? named.owner() : query.reclaim_lock().owner();
+  for (const auto& locks : file_locks(in, query.inode()).of_owner(named.client(), owner))
+    for (const auto& one : locks.ranges())
+      if (one.first() <= wanted.first() && wanted.last() <= one.last() &&
+          one.exclusive() == wanted.exclusive())
+        *reply.mutable_state() = id_of(locks);
+  require(reply.has_state(), ERR_NO_GRACE);
+}
+
 void add_waiter(transaction& tx, const Command& command, const Reply::Conflict& holder) {
   if (!command.wishes().has_mount()) return;
   State::Waiter added;

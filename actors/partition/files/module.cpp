@@ -134,6 +134,8 @@ void run_query(const view& in, const Query& query, Reply& reply) {
     case Query::kRead:
     case Query::kReadCell: return read_file(in, query, reply);
     case Query::kTestLock: return test_lock(in, query);
+    case Query::kReclaimOpen: return reclaim_open(in, query, reply);
+    case Query::kReclaimLock: return reclaim_lock(in, query, reply);
     case Query::kTestState: return test_state(in, query, reply);
     case Query::kSurvey: return survey(in, query, reply);
     case Query::kDecision:

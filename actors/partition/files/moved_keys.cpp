@@ -110,7 +110,7 @@ private:
 }  // namespace
 
 void report_move_later(transaction& tx, std::uint64_t directory) {
-  if (!tx.source().is_plan() && !machine::has_rules_of_23(tx.stored().partition().state)) return;
+  if (!tx.source().is_plan() && !tx.has_rules_of_23()) return;
   const auto& command = tx.command();
   file_notifier notes(tx);
   const auto path = [&](events::Kind kind, std::uint64_t parent, const std::string& name) {

@@ -50,13 +50,13 @@ void require_removable(transaction& tx, const Caller& who, const Inode& director
 }
 
 /// RFC 8881, section 6.4.3. After an exclusive create, the client sets the mode later.
-void inherit_acl(const Command& command, const Attributes& wish, const Inode& directory,
-                 Inode& file) {
+void inherit_acl(const transaction& tx, const Command& command, const Attributes& wish,
+                 const Inode& directory, Inode& file) {
   if (wish.has_acl()) return;
   if (wish.has_unmasked_mode())
     acl::inherit_without_umask(directory, file, wish.unmasked_mode());
   else if (wish.has_mode() || !command.open().verifier().empty())
-    acl::inherit_under_mode(directory, file);
+    acl::inherit_under_mode(directory, file, tx.has_rules_of_23());
   else
     acl::inherit(directory, file);
 }
@@ -112,7 +112,7 @@ void create_file(transaction& tx, const Command& command, const Command::Create&
   file.set_device(wish.device());
   file.set_verifier(command.open().verifier());
   change_attributes(tx, who, file, wish.attributes());
-  inherit_acl(command, wish.attributes(), directory, file);
+  inherit_acl(tx, command, wish.attributes(), directory, file);
   if (type == DIRECTORY) file.set_mode(file.mode() | inherited);
   if (type == SYMLINK) {
     require(!wish.target().empty(), ERR_INVAL);

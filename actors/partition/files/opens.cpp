@@ -138,6 +138,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
   if (!reply.created()) require_open_permission(command.caller(), file, access);
   require_shareable(tx, wish, state, access);
   prepare_close_event(tx, command, state, reply, access);
+  if (state.has_opener() && state.opener() != command.caller().uid()) state.set_opener(UINT32_MAX);
   state.set_access(state.access() | wish.access());
   state.set_deny(state.deny() | wish.deny());
   const auto is_new = state.seqid() == 0;
@@ -153,6 +154,19 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
   empty.set_size(0);
   change_attributes(tx, command.caller(), file, empty);
   tx.touch(file);
+}
+
+void reclaim_open(const view& in, const Query& query, Reply& reply) {
+  const auto& wanted = query.reclaim_open();
+  const auto client = query.caller().client();
+  *reply.mutable_inode() = in.inode(query.inode());
+  for (const auto& one : states_in(in, rows::open, query.inode(), client))
+    if (one.owner() == wanted.owner() && !one.unconfirmed() &&
+        (wanted.access() & ~one.access()) == 0 && (wanted.deny() & ~one.deny()) == 0)
+      *reply.mutable_state() = id_of(one);
+  require(reply.has_state(), ERR_NO_GRACE);
+  for (const auto& one : states_in(in, rows::delegation, query.inode(), client))
+    if (one.delegation() == State::HELD) *reply.mutable_delegation() = id_of(one);
 }
 
 void downgrade(transaction& tx, const Command& command, Reply& reply) {

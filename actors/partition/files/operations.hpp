@@ -65,6 +65,9 @@ void lock_range(transaction& tx, const Command& command, Reply& reply);
 void unlock_range(transaction& tx, const Command& command, Reply& reply);
 void free_state(transaction& tx, const Command& command);
 void test_lock(const view& in, const Query& query);
+/// No state is ever lost, so a reclaim only finds what its client still holds.
+void reclaim_open(const view& in, const Query& query, Reply& reply);
+void reclaim_lock(const view& in, const Query& query, Reply& reply);
 void release_owner(transaction& tx, const Command& command);
 
 // objects.cpp

@@ -200,7 +200,7 @@ void sort_names(transaction& tx, const Chore& wish) {
 void reshape(transaction& tx, const Chore& wish) {
   require(wish.hash() <= last_hash, ERR_INVAL);
   if (wish.kind() == Chore::MARK) return mark_entries(tx, wish.inode());
-  if (wish.kind() == Chore::REPORT_MOVE && machine::has_rules_of_23(tx.stored().partition().state))
+  if (wish.kind() == Chore::REPORT_MOVE && tx.has_rules_of_23())
     return report_moved_keys(tx, wish.inode());
   require_directory(tx.inode(wish.inode()));
   if (wish.kind() == Chore::SORT && tx.has_rules_of_22()) return sort_names(tx, wish);

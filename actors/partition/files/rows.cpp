@@ -64,6 +64,15 @@ void view::require_consistent(bool condition) const {
   throw refusal{ERR_STALE};
 }
 
+Time view::now_after(const Time& last) const {
+  constexpr std::uint32_t nanos_in_ms = 1'000'000;
+  auto time = now();
+  if (has_rules_of_23() && last.seconds() == time.seconds() &&
+      last.nanos() - time.nanos() < nanos_in_ms - 1)
+    time.set_nanos(last.nanos() + 1);
+  return time;
+}
+
 Time view::now() const {
   Time time;
   const auto stamp_ms = stored().partition().stamp_ms();
@@ -92,7 +101,7 @@ void transaction::write_unchecked(const address& at, std::optional<v1::ModuleRec
 
 void transaction::touch(Inode& file) {
   file.set_change(next_tick());
-  *file.mutable_ctime() = now();
+  *file.mutable_ctime() = now_after(file.ctime());
   if (file.quota() != 0) inodes_in_quotas.insert(file.number());
   put(rows::inode / file.number(), file);
   if (file.delegations() != Inode::UNDELEGATED) delegated.insert(file.number());
@@ -101,7 +110,7 @@ void transaction::touch(Inode& file) {
 void transaction::count(Inode directory, int links) {
   directory.set_links(directory.links() + links);
   directory.set_change(next_tick());
-  *directory.mutable_ctime() = *directory.mutable_mtime() = now();
+  *directory.mutable_ctime() = *directory.mutable_mtime() = now_after(directory.ctime());
   const auto at = rows::inode / directory.number();
   const auto [place, is_new] = changes_[at.shard].try_emplace({at.where, at.suffix});
   if (is_new || only_counted_.contains(directory.number()))

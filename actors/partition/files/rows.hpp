@@ -135,9 +135,12 @@ public:
     return source_.here().rows(source_.here().addressed());
   }
   bool has_rules_of_22() const { return machine::has_rules_of_22(stored().partition().state); }
+  bool has_rules_of_23() const { return machine::has_rules_of_23(stored().partition().state); }
   std::uint64_t last_tick() const { return stored().tick(); }
   std::int64_t now_ms() const { return stored().now_ms(); }
   Time now() const;
+  /// Returns the present, or a little more if `last` lies in the same millisecond.
+  Time now_after(const Time& last) const;
 
 protected:
   std::map<std::uint32_t, machine::row_changes> changes_;  ///< by shard

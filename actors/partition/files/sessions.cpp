@@ -150,7 +150,7 @@ Session create_session(transaction& tx, const SessionCommand::Create& wish, Sess
   return session;
 }
 
-void bind_back_channel(BackChannel& back, const BackChannel& wish) {
+void bind_back_channel(const transaction& tx, BackChannel& back, const BackChannel& wish) {
   if (!wish.credential().empty()) {
     back.set_program(wish.program());
     back.set_credential(wish.credential());
@@ -159,6 +159,7 @@ void bind_back_channel(BackChannel& back, const BackChannel& wish) {
   require(wish.secure() || !back.secure(), ERR_INVAL);  // callbacks carry file handles
   back.set_node(wish.node());
   back.set_secure(wish.secure());
+  if (tx.has_rules_of_23()) back.set_peer(wish.peer());
 }
 
 Session adopt_session(transaction& tx, const Session& wish, SessionReply& reply) {
@@ -169,7 +170,7 @@ Session adopt_session(transaction& tx, const Session& wish, SessionReply& reply)
   session.set_node(wish.node());
   session.set_incarnation(wish.incarnation());
   if (wish.has_back() && session.has_back())
-    bind_back_channel(*session.mutable_back(), wish.back());
+    bind_back_channel(tx, *session.mutable_back(), wish.back());
   if (!client.revoked().empty()) reply.add_with_revoked(client.id());
   store_renewed(tx, client);
   return session;

@@ -28,6 +28,13 @@ conflict conflict_with(Error code, const State& other, const Range& range) {
   return found;
 }
 
+StateId id_of(const State& state) {
+  StateId id;
+  id.set_number(state.number());
+  id.set_seqid(state.seqid());
+  return id;
+}
+
 State stored_state(const view& in, const Caller& who, const StateId& id, std::uint64_t inode) {
   require(inode == 0 || shard_of(inode) == shard_of(id.number()), ERR_BAD_STATEID);
   auto state = in.get(rows::state_of(who.client(), id.number()));
@@ -85,6 +92,7 @@ State new_state(transaction& tx, const Caller& who, std::uint64_t inode, const s
   state.set_inode(inode);
   state.set_owner(owner);
   if (who.proven()) state.set_proven_uid(who.uid());
+  if (tx.has_rules_of_23()) state.set_opener(who.uid());
   count_states(tx, state, 1);
   state.set_number(tx.new_number(shard_of(inode)));
   return state;
@@ -98,10 +106,7 @@ StateId store_state(transaction& tx, State& state) {
   if (state.deny() != 0) tx.put(place_in(rows::denial, state), {});
   state.set_seqid(std::max(state.seqid() + 1, 1U));
   tx.put(rows::state_of(state.client(), state.number()), state);
-  StateId id;
-  id.set_number(state.number());
-  id.set_seqid(state.seqid());
-  return id;
+  return id_of(state);
 }
 
 void drop_state(transaction& tx, const State& state) {
@@ -153,9 +158,10 @@ void require_io(const view& in, const Caller& who, const StateId& id, const Inod
     auto state = find_state(in, who, id, file.number());
     if (state.open() != 0)
       state = in.get(rows::state_of(who.client(), state.open())).value_or(State());
-    // A stateid is no secret, so it gives another Kerberos user nothing.
+    // A stateid is no secret, so it gives another user nothing.
     const auto is_own =
-        !who.proven() || (state.has_proven_uid() && state.proven_uid() == who.uid());
+        (!state.has_opener() || state.opener() == who.uid()) &&
+        (!who.proven() || (state.has_proven_uid() && state.proven_uid() == who.uid()));
     if ((state.access() & access) != 0 && is_own) return;
     // A client may read through an open for writing, to fill the rest of a cached page.
     require(access == share_read || !is_own, ERR_OPENMODE);

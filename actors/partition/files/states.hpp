@@ -20,6 +20,8 @@ inline row<Nothing> place_in(const row<Nothing>& index, const State& state) {
   return index / state.inode() / state.client() / state.number();
 }
 
+StateId id_of(const State& state);
+
 /// Refuses a state that is unknown, outdated or of another file. Inode 0 stands for any file.
 State stored_state(const view& in, const Caller& who, const StateId& id, std::uint64_t inode);
 /// Also refuses a state that is revoked or not confirmed.

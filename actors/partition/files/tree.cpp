@@ -34,6 +34,7 @@ Inode new_inode(transaction& tx, Type type, std::uint32_t shard) {
   made.set_type(type);
   made.set_links(type == DIRECTORY ? 1 : 0);
   *made.mutable_atime() = *made.mutable_mtime() = tx.now();
+  if (tx.has_rules_of_23()) *made.mutable_birth() = made.mtime();
   return made;
 }
 
@@ -54,8 +55,7 @@ void add_entry(transaction& tx, std::uint64_t directory, const std::string& name
   entry.set_name(name);
   entry.set_number(file.number());
   entry.set_directory(file.type() == DIRECTORY);
-  if (entry.directory() && tx.command().has_rename() &&
-      machine::has_rules_of_23(tx.stored().partition().state))
+  if (entry.directory() && tx.command().has_rename() && tx.has_rules_of_23())
     entry.set_moved_ms(tx.now().seconds() * 1000);
   tx.put(rows::by_cookie / leaf.id / hash, entry);
   tx.put(rows::by_name / leaf.names / sorted_name(entry), entry);

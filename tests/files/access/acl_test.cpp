@@ -62,7 +62,7 @@ TEST_F(FileAcls, F24_AFileWithoutAnAclShowsItsModeAndStoresNothing) {
 
 TEST_F(FileAcls, F24_AModeLimitsNamedEntriesUntilItIsWidenedAgain) {
   set(file, "A::OWNER@:rwa,A::2000:rwa");
-  EXPECT_EQ(owners(file), "1000:1000 600");
+  EXPECT_EQ(owners(file), "1000:1000 660");
   const auto writes_after = [&](std::uint32_t mode) {
     become(1000);
     at_once(one.call(changing_mode(file, mode)));
@@ -79,7 +79,7 @@ TEST_F(FileAcls, F24_InheritedEntriesReplaceTheUmask) {
   EXPECT_EQ(owners(create_with_umask(team, "before", FIFO, 0666)), "1000:1000 644");
   set(team, "A::OWNER@:rwax,A:fd:2000:rwax");
   const auto made = create_with_umask(team, "after", FIFO, 0666);
-  EXPECT_EQ(owners(made), "1000:1000 600");
+  EXPECT_EQ(owners(made), "1000:1000 660");
   EXPECT_THAT(get(made), testing::HasSubstr(",A::2000:rwa,"));
   EXPECT_THAT(get(create_with_umask(team, "private", FIFO, 0600)),
               testing::HasSubstr(",A::2000:,"));
@@ -90,6 +90,47 @@ TEST_F(FileAcls, F24_InheritedEntriesReplaceTheUmask) {
   const auto ordered = create_with_umask(team, "ordered", FIFO, 0666);
   EXPECT_EQ(owners(ordered), "1000:1000 660");
   EXPECT_THAT(get(ordered), testing::HasSubstr(",A::2000:r,"));
+}
+
+TEST_F(FileAcls, F24_ProgramsThatCopyAModeKeepTheRightsOfATeam) {
+  const auto team = at_once(one.mkdir(root, "team"));
+  set(team, "A::OWNER@:rwax,A:fdg:3000:rwax");
+  const auto original = create_with_umask(team, "original", FIFO, 0666);
+  const auto rights = get(original);
+  const auto mode = at_once(one.stat(original)).mode();
+  EXPECT_THAT(rights, testing::HasSubstr(",A:g:3000:rwa,A::GROUP@:tcy,"));
+
+  // As `sed -i` and `cp -a` do it.
+  const auto copy = create_with_umask(team, "copy", FIFO, 0600);
+  at_once(one.call(changing_mode(copy, mode)));
+  EXPECT_EQ(get(copy), rights);
+
+  at_once(one.call(changing_mode(original, mode | 0110U)));
+  EXPECT_THAT(get(original), testing::HasSubstr(",A:g:3000:rwax,A::GROUP@:tcy,"));
+  at_once(one.call(changing_mode(original, 0666)));
+  at_once(one.call(changing_mode(original, mode)));
+  EXPECT_EQ(get(original), rights);
+  at_once(one.call(changing_mode(original, 0600)));
+  EXPECT_THAT(get(original), testing::HasSubstr(",A:g:3000:,"));
+}
+
+TEST_F(FileAcls, F24_AnAclDoesNotGrowWhenItIsReadAndStoredAgain) {
+  set(file, "A::OWNER@:rwa,A::2000:rwax,A:g:3000:r");
+  const auto round = [&] {
+    for (const auto mode : {0755U, 0705U}) {
+      at_once(one.call(changing_mode(file, mode)));
+      EXPECT_EQ(set(file, get(file)), OK);
+    }
+    return get(file);
+  };
+  const auto first = round();
+  EXPECT_EQ(round(), first);
+}
+
+TEST_F(FileAcls, F24_ANamedEntryMakesNoProgramOfTheFilesGroup) {
+  at_once(one.call(changing_mode(file, 02600)));
+  set(file, "A::OWNER@:rwa,A::2000:rwax");
+  EXPECT_EQ(owners(file), "1000:1000 670");
 }
 
 TEST_F(FileAcls, F24_AnExclusiveCreateInheritsOnceItsModeIsSet) {

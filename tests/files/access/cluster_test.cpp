@@ -97,7 +97,7 @@ TEST_F(FileAccess, F24_UploadsInheritAclsAcrossPartitionsAndKeepThoseOfReplacedF
   split_at(128);
   const auto team = run(client.mkdir(root, "team"));
   run(nfs::set_acl(client, team, "A::OWNER@:rwax,A:fd:2000:rwax"));
-  EXPECT_EQ(upload("home/team/a/b/c/file"), "1000:1000 600");
+  EXPECT_EQ(upload("home/team/a/b/c/file"), "1000:1000 660");
   const auto inherited = find("home/team/a/b/c/file");
   upload("home/team/other");
   run(nfs::set_acl(client, find("home/team/other"), "A::3000:r"));

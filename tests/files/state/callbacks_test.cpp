@@ -16,8 +16,7 @@ constexpr nfs::open_options to_read{.create = std::nullopt, .access = files::sha
 constexpr nfs::open_options to_be_delegated{
     .create = std::nullopt, .access = files::share_read, .wish = nfs::wants_read};
 
-/// A client with a back channel. It returns what is recalled, and binds a connection that has
-/// moved.
+/// A client with a back channel. It returns what is recalled.
 struct called_client {
   called_client(virtual_cluster& cluster, const std::string& name, std::size_t address)
       : mount(cluster, name, address) {
@@ -46,13 +45,13 @@ struct called_client {
 
   coro::task<void> check_path() {
     co_await client.renew();
-    if ((client.status_flags & flag::path_down) != 0) co_await client.bind();
+    has_seen_path_down |= (client.status_flags & flag::path_down) != 0;
   }
 
   virtual_mount mount;
   nfs::client& client = mount.client;
   nfs::remote_file root;
-  bool obeys = true;
+  bool obeys = true, has_seen_path_down = false;
   std::vector<std::string> recalled, free_locks;
   std::deque<coro::task<void>> chores;
 };
@@ -238,6 +237,20 @@ TEST_F(Callbacks, AHolderReadsAndOpensUnderItsDelegationAndKeepsItThroughItsOwnW
   claim.add(nfs::op::open).u32(0).u32(files::share_read).u32(0).u64(0).opaque("local").flag(false);
   claim.out.u32(nfs::claim_delegated_handle).fixed(file.delegation);
   EXPECT_EQ(run(status_of(holder.client.call(claim))), OK);
+  const auto other = run(client.open(root, "other"));
+  auto by_handle = nfs::on(other), by_name = nfs::on(root);
+  for (auto* what : {&by_handle, &by_name})
+    what->add(nfs::op::open)
+        .u32(0)
+        .u32(files::share_read)
+        .u32(0)
+        .u64(0)
+        .opaque("local")
+        .flag(false);
+  by_handle.out.u32(nfs::claim_delegated_handle).fixed(file.delegation);
+  by_name.out.u32(nfs::claim_delegated_name).fixed(file.delegation).opaque("other");
+  EXPECT_EQ(run(status_of(holder.client.call(by_handle))), files::ERR_BAD_STATEID);
+  EXPECT_EQ(run(status_of(holder.client.call(by_name))), files::ERR_BAD_STATEID);
   run(holder.client.write(run(holder.client.open(root, "file")), 0, "own"));
   EXPECT_THAT(holder.recalled, testing::IsEmpty());
   EXPECT_EQ(run(holder_at(1).client.open(root, "file", to_be_delegated)).delegation, "");
@@ -294,7 +307,7 @@ TEST_F(Callbacks, ASilentHolderDoesNotHoldUpAWriter) {
   EXPECT_EQ(run(status_of(holder.client.renew())), files::ERR_BADSESSION);
 }
 
-TEST_F(Callbacks, B12_AMovedConnectionIsBoundAgainAndFindsItsSlot) {
+TEST_F(Callbacks, B12_TheBackChannelFollowsAMovedConnectionAndFindsItsSlot) {
   auto& holder = holder_at(0);
   for (int number = 0; number < 40; ++number)
     run(client.truncate(delegated(holder, std::to_string(number)), 1));
@@ -307,6 +320,7 @@ TEST_F(Callbacks, B12_AMovedConnectionIsBoundAgainAndFindsItsSlot) {
   EXPECT_EQ(cluster.call(second, "PUT", "/home/file", "", "new").status, 200);
   EXPECT_EQ(holder.recalled.back(), file.delegation);
   EXPECT_EQ(holder.mount.channel->connects(), 1U);
+  EXPECT_FALSE(holder.has_seen_path_down);
 }
 
 TEST_F(Callbacks, ANewConnectionReportsThatItsPathIsDownUntilItIsBound) {

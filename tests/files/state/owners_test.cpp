@@ -115,6 +115,12 @@ TEST_F(Owners, F16_ANewOwnerConfirmsItsFirstOpen) {
   EXPECT_FALSE(open(9, "second").asks_for_confirmation());
 }
 
+TEST_F(Owners, F16_TheSeqidZeroIsAnOldOne) {
+  auto state = confirmed_open();
+  EXPECT_EQ(read(state), OK);
+  EXPECT_EQ(read(state.replace(0, 4, 4, '\0')), ERR_OLD_STATEID);
+}
+
 TEST_F(Owners, AnotherOpenReplacesOneThatIsNotConfirmed) {
   const auto first = open(0);
   EXPECT_TRUE(open(40, "second").asks_for_confirmation());

@@ -16,6 +16,9 @@ check listing as_user bob 'find synced -type f -printf %u:%g'
 check setfacl as_user alice 'umask 077; mkdir project; nfs4_setfacl -a A:fd:bob@dunlin.test:RWX project; echo secret >project/plan
   nfs4_getfacl project/plan | grep bob; stat -c %a project/plan'
 check inherited as_user bob 'echo more >>project/plan; cat project/plan'
+check tools as_user alice 'cd project; for name in edited marked; do echo one >$name; done
+  sed -i s/one/two/ edited; chmod +x marked; cp -a plan restored; mkdir folder; echo one >folder/file; cp -a folder copy'
+check team as_user bob 'cd project; for name in edited marked restored copy/file copy/new; do echo more >>$name; done; rm copy/new; cat edited'
 check denied as_user alice 'nfs4_setfacl -R -a D::bob@dunlin.test:wa project; nfs4_getfacl project/plan | grep -c ^D::bob'
 check obeyed try as_user bob 'echo again >>project/plan'
 

@@ -58,6 +58,18 @@ std::uint32_t mode_of(const ace_list& acl) {
   return mode;
 }
 
+/// Section 6.3.2.1 lets the group bits also have what named users and groups may do.
+std::uint32_t shown_mode_of(const ace_list& acl) {
+  auto mode = mode_of(acl);
+  for (const auto& [right, bit] : {std::pair(r, 040U), {w, 020U}, {a, 020U}, {x, 010U}}) {
+    const auto word = first_word(acl, right, [](const auto& one) {
+      return one.type == 0 ? !one.who.ends_with('@') : one.who == "EVERYONE@";
+    });
+    if (word == says::yes) mode |= bit;
+  }
+  return mode;
+}
+
 /// Section 6.4.3.1.
 ace_list inherited(const ace_list& parent, bool by_directory) {
   ace_list all;
@@ -84,7 +96,7 @@ void expect_mode_applied(const ace_list& before, const acl_model::object& after,
                          std::uint32_t mode) {
   const auto tale = fmt::format("after the mode {:o} on the ACL {}, {} has {}", mode,
                                 nfs::acl_text(before), after.name, nfs::acl_text(after.acl));
-  expect_of_files(mode_of(after.acl) == mode, "the ACL has another mode " + tale);
+  expect_of_files(shown_mode_of(after.acl) == mode, "the ACL has another mode " + tale);
   const auto barred = ((mode & 040U) != 0 ? 0 : r) | ((mode & 020U) != 0 ? 0 : w | a) |
                       ((mode & 010U) != 0 ? 0 : x);
   for (const auto& who : users) {
@@ -178,7 +190,8 @@ task<std::uint32_t> acl_model::fetch(object& one) {
   const auto text = co_await nfs::get_acl(client_, one.remote);
   const auto seen = co_await client_.stat(one.remote);
   one.acl = nfs::parse_acl(text);
-  expect_of_files(seen.mode() == rfc::mode_of(one.acl),
+  expect_of_files(seen.mode() == rfc::shown_mode_of(one.acl) ||
+                      (may_be_release_22 && seen.mode() == rfc::mode_of(one.acl)),
                   fmt::format("{} has the mode {:o} and the ACL {}", one.name, seen.mode(), text));
   co_return seen.mode();
 }
@@ -216,7 +229,8 @@ task<void> acl_model::replace_acl(object& one, user who) {
 }
 
 task<void> acl_model::change_mode(object& one, user who) {
-  const std::uint32_t mode = random_() % 01000;
+  const auto shown = rfc::shown_mode_of(one.acl);
+  const std::uint32_t mode = random_() % 4 == 0 ? shown : random_() % 01000;
   auto what = nfs::on(one.remote);
   rfc::write_given(what.add(nfs::op::setattr).fixed(one.remote.state), {}, mode);
   auto setting = rfc::expect_outcome(
@@ -226,6 +240,10 @@ task<void> acl_model::change_mode(object& one, user who) {
   if (!is_set) co_return;
   const auto before = one.acl;
   co_await fetch(one);
+  if (mode == shown && one.acl == before) co_return;
+  expect_of_files(mode != shown || may_be_release_22,
+                  fmt::format("its own mode has changed the ACL of {} from {} to {}", one.name,
+                              nfs::acl_text(before), nfs::acl_text(one.acl)));
   rfc::expect_mode_applied(before, one, mode);
 }
 
@@ -327,6 +345,7 @@ task<void> acl_model::try_rights(object& one, user who) {
 task<void> file_workload::follow_acl_model(nfs::client& client, const nfs::remote_file& root) {
   const auto directory = co_await client.mkdir(root, "acls");
   acl_model model(client, directory, random_());
+  model.may_be_release_22 = true;
   for (auto has_begun = false; !is_stopping_;) {
     if (has_begun)
       co_await model.step();

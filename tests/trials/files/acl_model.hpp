@@ -35,6 +35,8 @@ public:
   coro::task<bool> begin();
   coro::task<void> step();
 
+  bool may_be_release_22 = false;  ///< whose modes leave out the rights of named users and groups
+
 private:
   void act_as(const user& who);
   std::vector<nfs::wire_ace> draw_acl(bool for_directory);
