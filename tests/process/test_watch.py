@@ -76,6 +76,29 @@ class Clients(ClusterTest):
         self.assertRaises(ValueError, cache.get, "outside")
         self.assertRaisesRegex(OSError, "NoSuchBucket", Cache, self.cluster.url("n2"), "missing")
 
+    def test_u12_the_python_client_passes_a_dead_endpoint_and_tells_its_listener(self):
+        self.create_bucket("told")
+        cache = Cache([f"http://127.0.0.1:{free_ports(1)[0]}", self.cluster.url("n2")], "told")
+        self.addCleanup(cache.close)
+        heard = {}
+
+        def listen(key):
+            heard[key] = key and cache.get(key)
+            raise KeyError(key)
+
+        cache.on_change(listen)
+        for key in "one", "two":
+            self.s3.put_object(Bucket="told", Key=key, Body=key)
+        wait_for("the listener hears of both", 10, lambda: "" in heard or heard == {"one": b"one", "two": b"two"})
+        wait_for("a proof", 10, lambda: cache.stats()["is_proven"])
+        cache.get("unheard")
+        before = cache.stats()
+        cache.get("unheard")
+        after = cache.stats()
+        self.assertEqual((after["hits"] - before["hits"], after["misses"] - before["misses"]), (1, 0))
+        self.assertGreater(min(after["bytes"], after["resets"], after["misses"]), 0)
+        self.assertRaises(ValueError, Cache, " , ", "told")
+
     def test_u12_the_example_follows_its_flag(self):
         self.create_bucket("config")
         port = free_ports(1)[0]
