@@ -19,9 +19,12 @@ task<void> prepare_bucket(office& at, const ClassOrder& order);
 /// Creates the bucket in each store that the policy names.
 task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
                           const v1::ProtectionPolicy& policy);
-/// Brings the map's metadata copies in line with the buckets, after deletions and restores.
+/// Since when each pin has had no bucket, by bucket id.
+using orphan_times = std::map<std::string, std::chrono::milliseconds>;
+/// Brings the map's metadata copies and pins in line with the buckets, after deletions, restores
+/// and upgrades.
 task<void> reconcile_voters(office& at, const v1::ClusterMap& map,
-                            const std::vector<v1::BucketRecord>& buckets);
+                            const std::vector<v1::BucketRecord>& buckets, orphan_times& orphans);
 
 // promises.cpp
 /// Adds the classes, and what quotas promise of each (F5).

@@ -2,6 +2,8 @@
 #include "actors/class_manager/losses.hpp"
 #include "actors/class_manager/orders.hpp"
 #include "messages/bucket_settings.hpp"
+#include "messages/classes/pins.hpp"
+#include "messages/release.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -9,6 +11,10 @@ namespace dunlin::classes {
 namespace {
 
 constexpr int walk_pages_per_report = 200;
+/// The file manager waits a little longer for a new bucket's class.
+constexpr std::chrono::milliseconds pin_timeout{35'000}, pin_look_interval{200};
+/// A pin comes before its bucket, so it stays for so long without one.
+constexpr std::chrono::milliseconds orphan_pin_life = 3 * pin_timeout;
 
 task<void> submit_policy(office& at, const v1::BucketRecord& bucket,
                          const v1::ProtectionPolicy& policy, bool only_check) {
@@ -90,6 +96,39 @@ void describe_wishes(const v1::ClusterMap& map, const std::string& bucket_id,
     shown.set_metadata_copies(map.has_classes() ? usual_voters(map) : fewest);
 }
 
+void describe_pin(const v1::ClusterMap& map, const std::string& bucket_id,
+                  const v1::ProtectionPolicy& policy, ClassReport& report) {
+  const auto labels = labels_in(map, policy);
+  if (labels.empty()) return;
+  report.mutable_labels()->Assign(labels.begin(), labels.end());
+  if (wanted_pin(map, bucket_id, policy) != labels && default_pin(map) != labels)
+    report.set_pinning(ClassReport::TOO_FEW_NODES);
+  else
+    report.set_pinning(is_in_place(map, bucket_id, labels) ? ClassReport::PINNED
+                                                           : ClassReport::MOVING);
+}
+
+/// No key of a new bucket may reach another node, so its partition must be in place first.
+task<void> await_pin(office& at, const std::string& bucket_id, const v1::ProtectionPolicy& policy) {
+  for (const auto until = at.work.now() + pin_timeout; at.work.now() < until;) {
+    const auto map = co_await jobs::read_map(at.work);
+    const auto labels = wanted_pin(map, bucket_id, policy);
+    if (labels.empty()) co_return;
+    if (recorded_pin(map, bucket_id) != labels)
+      throw jobs::refusal("a bucket can be pinned only when all nodes run release 23");
+    if (!map.has_handover() && is_in_place(map, bucket_id, labels)) co_return;
+    co_await at.work.sleep(pin_look_interval);
+  }
+  throw jobs::failure{"the bucket's partition has not reached its nodes yet: see dunlin status"};
+}
+
+task<bool> may_record_pins(office& at) {
+  const auto layout = co_await at.tell_steward(v1::LayoutOrder::default_instance());
+  co_return std::ranges::none_of(layout.members(), [](const v1::MemberReport& one) {
+    return one.answers() && one.release() < newest_release;
+  });
+}
+
 }  // namespace
 
 task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report) {
@@ -102,6 +141,7 @@ task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report)
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   *report.mutable_classes() = layout.classes();
   describe_wishes(map, bucket.id(), policy, report);
+  describe_pin(map, bucket.id(), policy, report);
   replace_settings(bucket, change_to(policy));
   *report.mutable_inherited() = inherited_tiers(map, bucket).tiers();
   const auto followed = policy_in(map, bucket);
@@ -190,28 +230,45 @@ task<void> prepare_bucket(office& at, const ClassOrder& order) {
   bucket.set_name(order.bucket());
   bucket.set_id(order.bucket_id());
   co_await submit_policy(at, bucket, order.policy(), false);
+  co_await await_pin(at, bucket.id(), order.policy());
   co_await mark_in_stores(at, bucket, order.policy());
 }
 
 task<void> reconcile_voters(office& at, const v1::ClusterMap& map,
-                            const std::vector<v1::BucketRecord>& buckets) {
+                            const std::vector<v1::BucketRecord>& buckets, orphan_times& orphans) {
   const auto usual = map.has_classes() ? usual_voters(map) : map.root_nodes_size();
-  std::map<std::string, std::uint32_t> planned;
+  std::map<std::string, const v1::ClassTable::Voters*> planned;
   for (const auto& one : map.classes().voters())
-    planned[one.bucket_id()] = one.count();
-  std::vector<std::pair<v1::BucketRecord, std::uint32_t>> changes;
+    planned[one.bucket_id()] = &one;
+  std::vector<std::pair<v1::BucketRecord, v1::ProtectionPolicy>> changes;
+  std::optional<bool> may_pin;
   for (const auto& bucket : buckets) {
     const auto known = planned.extract(bucket.id());
-    const auto wanted = std::max(policy_of(bucket).metadata_copies(), usual);
-    if (wanted != (known ? known.mapped() : usual)) changes.emplace_back(bucket, wanted);
+    const auto policy = policy_of(bucket);
+    const auto labels = wanted_pin(map, bucket.id(), policy);
+    v1::ProtectionPolicy wanted;
+    wanted.set_metadata_copies(std::max(policy.metadata_copies(), usual));
+    const auto has_other_pin = labels != (known ? recorded_pin(map, bucket.id()) : label_list());
+    if (has_other_pin && !may_pin) may_pin = co_await may_record_pins(at);
+    if (!(has_other_pin && *may_pin) &&
+        wanted.metadata_copies() == (known ? known.mapped()->count() : usual))
+      continue;
+    if (!labels.empty()) {
+      auto& tier = *wanted.add_tiers();
+      tier.set_storage_class(std::string(tier_names[0]));
+      tier.set_class_name(placement_in(policy).class_name());
+    }
+    changes.emplace_back(bucket, wanted);
   }
-  for (const auto& [id, count] : planned)
-    changes.emplace_back().first.set_id(id);
-  for (; !changes.empty(); changes.pop_back()) {
-    v1::ProtectionPolicy policy;
-    policy.set_metadata_copies(changes.back().second);
-    co_await submit_policy(at, changes.back().first, policy, false);
-  }
+  std::erase_if(orphans, [&](const auto& one) { return !planned.contains(one.first); });
+  const auto now = at.work.now();
+  for (const auto& [id, entry] : planned)
+    if (entry->labels().empty() ||
+        now - orphans.try_emplace(id, now).first->second >= orphan_pin_life)
+      changes.emplace_back().first.set_id(id);
+  // Removals come first, because they make room for other pins.
+  for (; !changes.empty(); changes.pop_back())
+    co_await submit_policy(at, changes.back().first, changes.back().second, false);
 }
 
 }  // namespace dunlin::classes

@@ -105,7 +105,7 @@ task<void> recoder::run_round(jobs::progress& run) {
     co_return;
   }
   try {
-    if (is_first) co_await reconcile_voters(at_, *map_, buckets);
+    if (is_first) co_await reconcile_voters(at_, *map_, buckets, orphan_pins_);
   } catch (const jobs::failure& met) {
     if (met.retryable)
       run.fail("metadata copies", met.why);

@@ -78,6 +78,7 @@ private:
   task<RecodeReport> rewrite_range(RecodeRange range);
 
   office& at_;
+  std::map<std::string, time> orphan_pins_;
   std::shared_ptr<const v1::ClusterMap> map_;
   std::map<std::string, bucket_walk> walks_;  ///< by bucket id
   jobs::byte_budget budget_;

@@ -6,6 +6,7 @@
 #include "apps/assembly/role_starts.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/bucket_hash.hpp"
+#include "messages/classes/pins.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/query_type.hpp"
 #include "runtime/disk/path.hpp"
@@ -146,12 +147,21 @@ raft::life_t life_on(std::uint32_t seat, const log_life& disk) {
   return std::max<raft::life_t>(1, bucket_hash(fmt::format("{} {}", disk.number, seat)));
 }
 
+/// A queue stores the keys that it passes on, so a pinned partition prefers those beside it.
+std::vector<node_id> queues_for(const node_context& of, const layout& map,
+                                const v1::PartitionRecord& is) {
+  const auto labels = classes::pin_of(map, is);
+  auto queues = of.nodes->queues();
+  std::erase_if(queues, [&](const auto& name) { return !classes::has_labels(map, labels, name); });
+  return queues.empty() ? of.nodes->queues() : queues;
+}
+
 replica_duty duty_of(const node_context& of, const layout& map, const v1::PartitionRecord& is) {
   replica_duty duty{is.order(),
                     {is.ordered().begin(), is.ordered().end()},
                     maps::holders(is),
                     maps::has(is.coming(), of.self.name),
-                    of.nodes->queues()};
+                    queues_for(of, map, is)};
   std::erase_if(duty.holders, [&](const node_id& name) { return maps::is_lost(map, name); });
   for (const auto& name : duty.ordered)
     duty.seats[name] = maps::seat_of(is, name);
@@ -204,6 +214,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   };
   options.entry_bytes_max = std::min(options.entry_bytes_max, made.entry_bytes_max);
   options.announcing = announcing_of(of);
+  options.announcing.queues = queues_for(of, map, is);
   options.announcing.hops = of.hops;
   options.took_office = [actors = of.actors, id](const auto& leader, const auto& announcer) {
     name_office(*actors, id, leader, announcer);

@@ -1,6 +1,7 @@
 #include "apps/dunlin/class_view.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "apps/cluster_view/room_view.hpp"
 #include "runtime/topology/values.hpp"
@@ -39,6 +40,15 @@ std::string class_table(const ClassReport& report) {
   return text;
 }
 
+std::string pinning_text(const ClassReport& report) {
+  return fmt::format(
+      "{}{}", fmt::join(report.labels(), ", "),
+      report.pinning() == ClassReport::PINNED ? ", with the metadata"
+      : report.pinning() == ClassReport::MOVING
+          ? "; the metadata must still move"
+          : ", but NOT the metadata and small objects: too few database nodes have these labels");
+}
+
 std::string wishes_text(const ClassReport& report) {
   const auto& policy = report.policy();
   const auto metadata_tolerates = report.metadata_copies() / 2;
@@ -63,6 +73,7 @@ std::string wishes_text(const ClassReport& report) {
     add_tier(tier, " (by the cluster's mapping)");
   add("metadata",
       fmt::format("{} copies (now {})", policy.metadata_copies(), report.metadata_copies()));
+  if (report.pinning() != ClassReport::NO_LABELS) add("pinned to", pinning_text(report));
   if (policy.page_bytes() > 0) add("page size", topology::show_size(policy.page_bytes()));
   if (policy.device() != v1::Placement::ANY)
     add("device", policy.device() == v1::Placement::SSD ? "ssd" : "hdd");

@@ -52,7 +52,8 @@ ClassReport await_policy(const order_client& client, const ClassOrder& order) {
     auto report = give_class_order(client, order);
     const auto pending = pending_bytes(report);
     if (!report.refusal().empty() ||
-        (pending == 0 && report.metadata_copies() >= report.policy().metadata_copies()))
+        (pending == 0 && report.pinning() != ClassReport::MOVING &&
+         report.metadata_copies() >= report.policy().metadata_copies()))
       return report;
     const auto line = pending > 0
                           ? fmt::format("{} MiB must still move\n", ((pending - 1) >> 20U) + 1)

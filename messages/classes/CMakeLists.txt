@@ -1,5 +1,5 @@
 dunlin_protocol(pages)
-dunlin_protocol(orders)
+dunlin_protocol(orders COLD)
 dunlin_protocol(recoding)
 target_link_libraries(dunlin_recoding_protocol PUBLIC dunlin::pages_protocol)
-dunlin_library(classes GROUP messages SOURCES classes.cpp policy.cpp LINK dunlin::cluster_map dunlin::pages_protocol fmt::fmt)
+dunlin_library(classes GROUP messages SOURCES classes.cpp pins.cpp policy.cpp LINK dunlin::cluster_map dunlin::pages_protocol fmt::fmt)

@@ -70,11 +70,14 @@ std::vector<node_id> nodes_of(const v1::ClusterMap& map, std::uint32_t set) {
   return all;
 }
 
+bool has_label(const v1::Member& node, const std::string& label) {
+  return maps::has(node.labels(), label) || label == "zone=" + node.zone() ||
+         label == "rack=" + node.rack();
+}
+
 bool has_labels(const v1::StorageClass& of, const v1::Member& node) {
-  return std::ranges::all_of(of.labels(), [&](const std::string& label) {
-    return maps::has(node.labels(), label) || label == "zone=" + node.zone() ||
-           label == "rack=" + node.rack();
-  });
+  return std::ranges::all_of(of.labels(),
+                             [&](const auto& label) { return has_label(node, label); });
 }
 
 const std::string& domain_of(const v1::StorageClass& of, const v1::Member& node) {

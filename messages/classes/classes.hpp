@@ -48,6 +48,7 @@ std::vector<const v1::ReplicaSetRecord*> columns_of(const v1::ClusterMap& map, s
 std::vector<node_id> nodes_of(const v1::ClusterMap& map, std::uint32_t set);
 
 /// The labels zone=NAME and rack=NAME match those keys of a node.
+bool has_label(const v1::Member& node, const std::string& label);
 bool has_labels(const v1::StorageClass& of, const v1::Member& node);
 const std::string& domain_of(const v1::StorageClass& of, const v1::Member& node);
 std::string_view domain_word(const v1::StorageClass& of);

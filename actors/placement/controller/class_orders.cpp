@@ -9,7 +9,7 @@ namespace {
 
 using classes::set_kind;
 
-constexpr std::uint32_t voters_max = 9, voting_buckets_max = 1000,
+constexpr std::uint32_t voters_max = 9, voting_buckets_max = 1000, pinned_buckets_max = 400,
                         policy_page_bytes_min = 64U << 10U;
 
 void refuse_if_any(std::string flaw) {
@@ -157,31 +157,54 @@ std::string map_tier(v1::ClusterMap& draft, const v1::ProtectionPolicy::Tier& wa
                      wanted.class_name(), name);
 }
 
-void plan_voters(v1::ClusterMap& draft, const v1::LayoutOrder& order) {
-  const auto count = order.classes().policy().metadata_copies(),
-             least = classes::usual_voters(draft);
-  auto& all = *draft.mutable_classes()->mutable_voters();
-  const auto known =
-      std::ranges::find(all, order.classes().bucket_id(), &v1::ClassTable::Voters::bucket_id);
-  if (known != all.end()) all.erase(known);
-  // A policy may be older than the growth of the cluster.
-  if (count == 0 || ((count % 2 == 1 || count == 2) && count >= draft.classes().founded_voters() &&
-                     count <= least))
-    return;
-  if (count % 2 == 0 || count < least || count > voters_max ||
-      order.classes().bucket_id().size() != spot::id_bytes)
+void check_voters(const v1::ClusterMap& draft, std::uint32_t count) {
+  const auto least = classes::usual_voters(draft);
+  if (count % 2 == 0 || count < least || count > voters_max)
     throw refusal{
         fmt::format("metadata have an odd number of copies, from {} to {}", least, voters_max)};
   if (const auto nodes = std::ranges::count_if(draft.members(), takes_partitions); nodes < count)
     throw refusal{fmt::format(
         "{0} metadata copies need {0} database nodes, and the cluster has {1}", count, nodes)};
+}
+
+void check_pin(const v1::ClusterMap& draft, const classes::label_list& labels,
+               std::uint32_t count) {
+  if (const auto nodes = classes::database_nodes_with(draft, labels); nodes < count)
+    throw refusal{
+        fmt::format("{0} metadata copies need {0} database nodes with {1}, and {2} have it", count,
+                    fmt::join(labels, ", "), nodes)};
+}
+
+void plan_voters(v1::ClusterMap& draft, const v1::LayoutOrder& order) {
+  const auto& id = order.classes().bucket_id();
+  const auto& policy = order.classes().policy();
+  const auto count = policy.metadata_copies(), least = classes::usual_voters(draft);
+  const auto labels = classes::wanted_pin(draft, id, policy);
+  auto& all = *draft.mutable_classes()->mutable_voters();
+  const auto known = std::ranges::find(all, id, &v1::ClassTable::Voters::bucket_id);
+  if (known != all.end()) all.erase(known);
+  // A policy may be older than the growth of the cluster.
+  const auto is_usual = count == 0 || ((count % 2 == 1 || count == 2) && count <= least &&
+                                       count >= draft.classes().founded_voters());
+  if (is_usual && labels.empty()) return;
+  if (id.size() != spot::id_bytes) throw refusal{"the order has no bucket id"};
+  if (!is_usual) {
+    check_voters(draft, count);
+    check_pin(draft, labels.empty() ? classes::default_pin(draft) : labels, count);
+  }
   if (std::cmp_greater_equal(all.size(), voting_buckets_max))
     throw refusal{
         fmt::format("at most {} buckets can have more metadata copies", voting_buckets_max)};
+  const auto is_pinned = [](const auto& one) { return !one.labels().empty(); };
+  if (!labels.empty() && std::ranges::count_if(all, is_pinned) >= pinned_buckets_max)
+    throw refusal{fmt::format(
+        "at most {} buckets can name a class with labels: make it the default class instead",
+        pinned_buckets_max)};
   auto& added = *all.Add();
-  added.set_bucket_id(order.classes().bucket_id());
+  added.set_bucket_id(id);
   added.set_bucket(order.bucket());
-  added.set_count(count);
+  added.set_count(std::max(count, least));
+  added.mutable_labels()->Assign(labels.begin(), labels.end());
 }
 
 void expect_nodes(const v1::ClusterMap& draft, bool (*takes)(const v1::Member&),

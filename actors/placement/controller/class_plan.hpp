@@ -3,7 +3,7 @@
 
 #include "actors/placement/controller/plan.hpp"
 #include "actors/placement/controller/seating.hpp"
-#include "messages/classes/policy.hpp"
+#include "messages/classes/pins.hpp"
 
 namespace dunlin::steward {
 
@@ -29,6 +29,11 @@ std::vector<node_id> awaited_sources(const v1::ClusterMap& map, const v1::Replic
 std::size_t vacancies_in(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set);
 /// Returns the most that any of the partition's buckets wants. The root partition serves them all.
 std::size_t voters_wanted(const v1::ClusterMap& map, const v1::PartitionRecord& of);
+/// Returns null for a partition that is not pinned.
+std::shared_ptr<const seating_rule> rule_of(const v1::ClusterMap& map,
+                                            const v1::PartitionRecord& partition);
+/// Returns whether the partition's goal has only nodes that its pin allows.
+bool follows_pin(const v1::ClusterMap& map, const v1::PartitionRecord& partition);
 
 // class_orders.cpp
 /// Throws refusal.

@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 
 #include "actors/placement/controller/class_plan.hpp"
+#include "actors/placement/controller/range_plan.hpp"
 #include "messages/disk_space.hpp"
 
 namespace dunlin::steward {
@@ -69,6 +70,14 @@ void report_classes(const v1::ClusterMap& draft, const survey& said, v1::LayoutR
     to.add_troubles(
         fmt::format("some sets of class {} break its placement rule, and no node can take them",
                     classes::find_class(draft, id)->name()));
+  for (const auto& one : draft.partitions())
+    if (!follows_pin(draft, one))
+      to.add_troubles(fmt::format(
+          "partition {} is pinned to {}, but too few database nodes with these labels can take it",
+          one.id(), fmt::join(classes::pin_of(draft, one), ", ")));
+  if (!missing_borders(draft).empty() && draft.partitions_size() >= partitions_max)
+    to.add_troubles(fmt::format("a bucket cannot be pinned, because the cluster has {} partitions",
+                                partitions_max));
   const auto is_short = [&](const auto& one) { return vacancies_in(draft, one) > 0; };
   if (std::ranges::any_of(draft.replica_sets(), is_short))
     to.add_troubles(fmt::format("class {} wants {} copies, but too few storage nodes can take them",

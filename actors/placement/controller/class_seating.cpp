@@ -23,6 +23,23 @@ std::shared_ptr<const seating_rule> rule_of(const v1::ClusterMap& map, std::uint
   return rule;
 }
 
+std::shared_ptr<const seating_rule> rule_of(const v1::ClusterMap& map,
+                                            const v1::PartitionRecord& partition) {
+  const auto labels = classes::pin_of(map, partition);
+  if (labels.empty()) return nullptr;
+  const auto rule = std::make_shared<seating_rule>();
+  for (const auto& one : map.members())
+    if (classes::has_labels(map, labels, one.name())) rule->domains[one.name()] = one.name();
+  return rule;
+}
+
+bool follows_pin(const v1::ClusterMap& map, const v1::PartitionRecord& partition) {
+  const auto labels = classes::pin_of(map, partition);
+  return partition.founding() || std::ranges::all_of(goal_of(partition), [&](const auto& name) {
+           return classes::has_labels(map, labels, name);
+         });
+}
+
 std::string shortage_of(const v1::ClusterMap& map, const v1::StorageClass& of) {
   if (of.has_store()) return {};
   std::map<std::string, std::uint32_t> nodes;

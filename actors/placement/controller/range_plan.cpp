@@ -1,6 +1,7 @@
 #include "actors/placement/controller/range_plan.hpp"
 
 #include "actors/placement/controller/plan.hpp"
+#include "messages/classes/pins.hpp"
 
 #include <fmt/format.h>
 
@@ -11,7 +12,6 @@ namespace dunlin::steward {
 
 namespace {
 
-constexpr int partitions_max = 1024;
 /// Two that are merged stay well below what would split them again.
 constexpr std::uint64_t calm_share = 8;
 
@@ -57,7 +57,33 @@ const v1::PartitionRecord* below(const v1::ClusterMap& map, const v1::PartitionR
   return found == map.partitions().end() ? nullptr : &*found;
 }
 
+/// Returns the pinned bucket that would share its partition if this one were merged, or null.
+const v1::ClassTable::Voters* pinned_beside(const v1::ClusterMap& map,
+                                            const v1::PartitionRecord& one) {
+  const auto begin = maps::begin_of(maps::range_of(one));
+  for (const auto& bucket : map.classes().voters())
+    if (std::ranges::contains(classes::borders_of(bucket), begin)) return &bucket;
+  return nullptr;
+}
+
 }  // namespace
+
+std::vector<spot> missing_borders(const v1::ClusterMap& map) {
+  std::vector<spot> all;
+  for (const auto& bucket : map.classes().voters())
+    for (const auto& border : classes::borders_of(bucket))
+      if (maps::begin_of(maps::range_of(*maps::owner(map, border))) != border)
+        all.push_back(border);
+  return all;
+}
+
+std::string split_for_pins(v1::ClusterMap& draft, const survey& said) {
+  if (draft.has_handover() || draft.partitions_size() >= partitions_max) return {};
+  for (const auto& border : missing_borders(draft))
+    if (may_found_on_its_nodes(draft, said, *maps::owner(draft, border)))
+      return begin_split(draft, said, border, true);
+  return {};
+}
 
 spot middle_of_hashes(const v1::ClusterMap& map, partition_id id) {
   const auto& one = record_in(map, id);
@@ -107,6 +133,9 @@ std::string begin_merge(v1::ClusterMap& draft, partition_id id) {
   if (id <= draft.founded_partitions() || taker == nullptr)
     throw refusal{fmt::format(
         "partition {} is one that the cluster was founded with, so it cannot be merged", id)};
+  if (const auto* pinned = pinned_beside(draft, giver))
+    throw refusal{
+        fmt::format("the pinned bucket {} must keep partitions of its own", pinned->bucket())};
   open_handover(draft, id, taker->id(), maps::range_of(giver));
   return fmt::format("- partition {} gives its buckets to partition {}", id, taker->id());
 }
@@ -193,7 +222,8 @@ std::string range_watch::merge_due(time now, v1::ClusterMap& draft) const {
   if (draft.has_handover()) return {};
   for (const auto& one : draft.partitions()) {
     const auto* taker = one.by_itself() && is_calm(now, one.id()) ? below(draft, one) : nullptr;
-    if (taker != nullptr && is_calm(now, taker->id())) return begin_merge(draft, one.id());
+    if (taker != nullptr && is_calm(now, taker->id()) && pinned_beside(draft, one) == nullptr)
+      return begin_merge(draft, one.id());
   }
   return {};
 }

@@ -8,8 +8,17 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace dunlin::steward {
+
+inline constexpr int partitions_max = 1024;
+
+/// Returns the places at which partitions must still be split, so that pinned buckets have their
+/// own.
+std::vector<spot> missing_borders(const v1::ClusterMap& map);
+/// Begins one such split, if any can begin. Otherwise it returns nothing.
+std::string split_for_pins(v1::ClusterMap& draft, const survey& said);
 
 /// All three throw refusal.
 spot middle_of_hashes(const v1::ClusterMap& map, partition_id id);

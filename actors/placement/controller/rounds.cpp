@@ -161,6 +161,7 @@ bool rounds::add_classes(v1::ClusterMap& draft, const survey& said) const {
 }
 
 coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const survey& said) {
+  if (auto begun = split_for_pins(draft, said); !begun.empty()) co_return begun;
   if (const auto due = ranges_.split_due(at_.work.now(), draft, said)) {
     std::optional<spot> cut;
     try {

@@ -65,6 +65,7 @@ void seat_partitions(v1::ClusterMap& draft, const survey& said, basis from, seat
   std::vector<group> groups;
   for (const auto* one : all) {
     groups.emplace_back(group_of(*one, said, from)).weight += one->load();
+    groups.back().rule = rule_of(draft, *one);
     resize(groups.back(), voters_wanted(draft, *one), said);
   }
   auto places = places_of(draft, said, takes_partitions, room_for_rows);
@@ -153,7 +154,7 @@ void plan_all(v1::ClusterMap& draft, const survey& said) {
 
 void mend_targets(v1::ClusterMap& draft, const survey& said) {
   const auto has_its_voters = [&](const auto& one) {
-    return goal_of(one).size() == voters_wanted(draft, one);
+    return goal_of(one).size() == voters_wanted(draft, one) && follows_pin(draft, one);
   };
   const auto has_its_copies = [&](const auto& one) { return vacancies_in(draft, one) == 0; };
   if (std::ranges::all_of(draft.replica_sets(), has_its_copies) && unrelieved(draft).empty() &&

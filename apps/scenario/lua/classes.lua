@@ -35,6 +35,10 @@ D.verb("protection(BUCKET [, REGION])", 'Counts its bytes by protection, such as
   return sums
 end)
 
+D.verb("is_pinned(BUCKET [, REGION])", "True once its metadata lie only on nodes with the labels of its class.", function(path, region)
+  return D.granted(D.view(region, "/protection/" .. D.bucket_name(path) .. "/", "classes.ClassReport")).pinning == "PINNED"
+end)
+
 local function order_class(action, story)
   return function(name, region)
     order(region, {action = action, name = D.check(name, "string", "a class's name")})

@@ -18,6 +18,8 @@ interface ClassReport {
   policy: {tiers: Tier[], metadata_copies: number},
   inherited: Tier[],
   metadata_copies: number,
+  pinning: "NO_LABELS" | "TOO_FEW_NODES" | "MOVING" | "PINNED",
+  labels: string[],
   shares: {class_name: string, protection: string, bytes: number, pending_bytes: number, unreadable_bytes: number}[],
 }
 
@@ -56,8 +58,11 @@ function Protection({bucket, after}: {bucket: string, after: string}): VNode {
   return <Page title={bucket} actions={<Action label="Change class" fields={{name: {label: "Class"}}}
     command={({name}) => command("policy", "set", "FILE", bucket, "--class", name)}
     run={({name}) => post("/v1/classes", {action: "SET", bucket, policy: {tiers: [{storage_class: "STANDARD", class_name: name}]}})}/>}>
-    <Show of={report}>{({classes, policy, inherited, metadata_copies, shares, next}) => <>
-      <Card title="Wanted" actions={<small>The metadata have {metadata_copies} of {policy.metadata_copies} copies.</small>}>
+    <Show of={report}>{({classes, policy, inherited, metadata_copies, pinning, labels, shares, next}) => <>
+      {pinning === "TOO_FEW_NODES" && <Notice tone="warn">
+        Keys and small objects are not pinned to {labels.join(", ")}, because too few database nodes have these labels.</Notice>}
+      {pinning === "MOVING" && <Notice tone="warn">Keys and small objects must still move to the nodes with {labels.join(", ")}.</Notice>}
+      <Card title="Wanted" actions={<small>The metadata have {metadata_copies} of {policy.metadata_copies} copies{pinning === "PINNED" && `, pinned to ${labels.join(", ")}`}.</small>}>
         <Table rows={[...policy.tiers, ...inherited]} columns={{
           "S3 storage class": one => one.storage_class, "Class": one => one.class_name,
           "Protection": one => <Text of={classes.find(other => other.name === one.class_name)?.description ?? "there is no such class"}/>,

@@ -1,0 +1,92 @@
+// The metadata of a bucket follow the labels of its class (F17).
+#include "messages/classes/pins.hpp"
+#include "tests/classes/fixture.hpp"
+
+namespace dunlin::testkit {
+namespace {
+
+/// The metadata have one copy. Of the database nodes, a1 has no labels.
+class PinnedBucket : public testing::Test {
+protected:
+  static class_layout layout() {
+    class_layout made{.racks = "123"};
+    for (const auto number : {1, 2})
+      made.more += class_world::node_table(fmt::format("e{}", number),
+                                           "'database', 'storage', 'queue'", 20 + number) +
+                   "zone = 'east'\n";
+    made.more += class_world::node_table("c1", "'storage'", 23) + "labels = ['cold']\n";
+    return made;
+  }
+
+  void SetUp() override { world.order(adding_class("east", "copies: 2 labels: 'zone=east'")); }
+
+  classes::ClassReport::Pinning pinning() {
+    return order_class(world.cluster, class_order(classes::ClassOrder::SHOW, "data")).pinning();
+  }
+  void await_pinned() {
+    world.await("the pin", [&] {
+      return pinning() == classes::ClassReport::PINNED && !world.cluster.layout().has_handover();
+    });
+  }
+  v1::PartitionRecord pinned_partition() {
+    const auto map = world.cluster.layout();
+    return *maps::owner(map, spot::of(map.classes().voters(0).bucket_id()));
+  }
+  std::string refusal_of(v1::LayoutOrder order) {
+    return world.cluster.order("a1", order).refusal();
+  }
+
+  test_world world{layout()};
+};
+
+TEST_F(PinnedBucket, F17ItsRowsMoveToPartitionsOfItsOwnAndStayThere) {
+  world.put("small", 100);
+  world.put("large", 30'000);
+  world.order(moving_to("data", "east"));
+  await_pinned();
+  const auto own = pinned_partition();
+  EXPECT_EQ(own.first_hash(), own.last_hash());
+  EXPECT_THAT(own.nodes(), testing::ElementsAre(testing::StartsWith("e")));
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+
+  v1::LayoutOrder merge, drain;
+  merge.set_action(v1::LayoutOrder::MERGE);
+  merge.set_partition(own.id());
+  EXPECT_THAT(refusal_of(merge), HasSubstr("the pinned bucket data"));
+  EXPECT_THAT(world.refusal(moving_to("data", "east", "metadata_copies: 3")),
+              HasSubstr("3 database nodes with zone=east"));
+
+  world.order(moving_to("data", "base"));
+  EXPECT_EQ(pinning(), classes::ClassReport::NO_LABELS);
+  EXPECT_EQ(refusal_of(merge), "");
+}
+
+TEST_F(PinnedBucket, F17TheDefaultClassPinsAllPartitionsButTheRoot) {
+  world.put("small", 100);
+  world.order(class_order(classes::ClassOrder::MAKE_DEFAULT, "east"));
+  await_pinned();
+  const auto map = world.cluster.layout();
+  EXPECT_EQ(map.partitions_size(), static_cast<int>(map.founded_partitions()));
+  for (const auto& one : map.partitions())
+    EXPECT_THAT(one.nodes(), testing::ElementsAre(testing::StartsWith("e")));
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+}
+
+TEST_F(PinnedBucket, LabelsThatOnlyStorageNodesHaveAreReportedAndSplitNothing) {
+  world.order(adding_class("cold", "copies: 1 labels: 'cold'"));
+  world.order(moving_to("data", "cold"));
+  world.await_recoded();
+  EXPECT_EQ(pinning(), classes::ClassReport::TOO_FEW_NODES);
+  EXPECT_THAT(world.cluster.layout().classes().voters(), IsEmpty());
+}
+
+TEST_F(PinnedBucket, ThePinEndsWithItsBucket) {
+  world.order(moving_to("data", "east"));
+  await_pinned();
+  ASSERT_EQ(world.s3("DELETE", "").status, 204);
+  world.cluster.time().run_for(130s);
+  EXPECT_THAT(world.cluster.layout().classes().voters(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace dunlin::testkit
