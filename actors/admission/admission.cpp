@@ -69,8 +69,6 @@ void sample(self_pointer self) {
   auto done = state.options.legs->sum();
   done.declared = state.core->on_declared(at, open);
   auto measured = state.options.load->sample(since, done, state.options.settings.load);
-  for (auto& one : measured)
-    one.load = std::max(one.load, state.pretended_load * one.native);
   state.core->on_load(at, std::move(measured), open.size());
   const auto* direct = state.options.direct.get();
   state.core->on_accounts(at, std::move(open), direct ? direct->requests.load() : 0,
@@ -229,7 +227,10 @@ admission_shell::behavior_type admission(admission_shell::stateful_pointer<admis
       },
       [self](const drain_legs& wish) { return drain(self, wish.within); },
       [self](take_legs_again) { end_drain(self); },
-      [self](pretend_load fault) { self->state.pretended_load = fault.fraction; },
+      [self](pretend_load fault) {
+        self->state.core->set_least_load(fault.fraction);
+        tell_peers(self);
+      },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (self->state.timer.fires(armed_for)) on_time(self);
       },

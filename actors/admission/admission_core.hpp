@@ -117,6 +117,7 @@ public:
   double demand(std::uint64_t connection) const { return demands_.demand(connection); }
   double adjustment() const { return tuner_.adjustment(); }
   bool draining() const { return draining_; }
+  void set_least_load(double fraction) { meter_.set_floor(fraction); }
   const balance::load_meter& meter() const { return meter_; }
   const peer_table& peers() const { return peers_; }
 

@@ -38,7 +38,6 @@ struct admission_state {
   admission_figures figures;
   wake_timer timer;
 
-  double pretended_load = 0;
   std::optional<time> sampled;
   time next_sample{}, next_exchange{}, next_account{}, next_drain{};
   std::map<std::uint64_t, move> moves;

@@ -16,10 +16,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto lease_look_interval = 250ms;
+/// An actor that has not answered by then counts as stuck.
+constexpr auto survey_timeout = 1500ms;
+constexpr std::size_t surveys_max = 4;
 
 struct inspector_state {
   inspector_options options;
-  std::size_t questions = 0;
+  std::size_t questions = 0, surveys = 0;
   v1::Faults faults;  ///< empty: nobody holds any
   std::uint64_t holder = 0;
   caf::actor_clock::time_point held_until;
@@ -72,6 +75,50 @@ v1::Inspected list(self_pointer self) {
       listed.add_messages(message);
   }
   return answer;
+}
+
+/// Asks all lasting actors for their ActorStatus at once.
+caf::result<v1::Inspected> survey(self_pointer self) {
+  if (self->state.surveys >= surveys_max)
+    return refusal(self, ec::overloaded, "too many questions wait for their answers");
+  ++self->state.surveys;
+  struct progress {
+    v1::Inspected answer;
+    caf::typed_response_promise<v1::Inspected> promise;
+    int open = 1;
+    bool is_finished = false;
+  };
+  const auto run =
+      std::make_shared<progress>(plain_answer(self), self->make_response_promise<v1::Inspected>());
+  const auto finish = [self, run] {
+    if (std::exchange(run->is_finished, true)) return;
+    --self->state.surveys;
+    run->promise.deliver(run->answer);
+  };
+  const auto count_down = [run, finish] {
+    if (--run->open == 0) finish();
+  };
+  for (const auto& [name, one] : self->state.options.actors->all()) {
+    auto to = caf::actor_cast<caf::strong_actor_ptr>(one.address);
+    if (!to || inspection::covers("connection", name)) continue;
+    auto* listed = run->answer.add_actors();
+    listed->set_name(name);
+    ++run->open;
+    one.messages->at("GetActorStatus")(
+        {self, std::move(to), "",
+         [listed, count_down](const google::protobuf::Message* status) {
+           listed->mutable_state()->CopyFrom(*status);
+           count_down();
+         },
+         [listed, count_down](const caf::error&) {
+           listed->mutable_state();  // it has ended
+           count_down();
+         }});
+  }
+  call_later(self, survey_timeout, finish);
+  auto promise = run->promise;
+  count_down();
+  return promise;
 }
 
 v1::Inspected no_such_actor(self_pointer self, const std::string& name) {
@@ -225,7 +272,9 @@ inspector_actor::behavior_type inspector(self_pointer self, inspector_options op
   return {
       [self](const v1::Inspect& wish) -> caf::result<v1::Inspected> {
         switch (wish.wish_case()) {
-          case v1::Inspect::kList: return list(self);
+          case v1::Inspect::kList:
+            if (wish.list().with_status()) return survey(self);
+            return list(self);
           case v1::Inspect::kAsk: return ask_actor(self, wish);
           case v1::Inspect::kWatch: return watch(self, wish.watch());
           case v1::Inspect::kHops: return tell_hops(self, wish.hops());

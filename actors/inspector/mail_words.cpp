@@ -1,10 +1,12 @@
 #include "actors/inspector/mail_words.hpp"
 
+#include "actors/inspector/summary.hpp"
 #include "messages/body_name.hpp"
 #include "messages/error.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/v1.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/core/demangle.hpp>
 #include <caf/local_actor.hpp>
 
@@ -27,6 +29,17 @@ std::string type_name(const caf::type_erased_tuple& content) {
   return plain.substr(plain.rfind(':') + 1);
 }
 
+/// Returns null unless the content is a Protobuf message. Its C++ type has the name of its
+/// descriptor, and Message as its only base.
+const google::protobuf::Message* message_in(const caf::type_erased_tuple& content) {
+  using namespace google::protobuf;
+  const auto* type = content.size() == 1 ? content.type(0).second : nullptr;
+  if (!type) return nullptr;
+  const auto name = boost::replace_all_copy(boost::core::demangle(type->name()), "::", ".");
+  const auto* descriptor = DescriptorPool::generated_pool()->FindMessageTypeByName(name);
+  return descriptor ? static_cast<const Message*>(content.get(0)) : nullptr;
+}
+
 template <class Message, class Inner>
 void add_body(const caf::type_erased_tuple& content, Inner inner, v1::ActorEvent& to) {
   if (!content.match_elements<Message>()) return;
@@ -37,7 +50,7 @@ void add_body(const caf::type_erased_tuple& content, Inner inner, v1::ActorEvent
 
 }  // namespace
 
-std::optional<v1::ActorEvent> describe(const caf::mailbox_element& mail) {
+std::optional<v1::ActorEvent> describe(const caf::mailbox_element& mail, bool shows_keys) {
   const auto& content = mail.content();
   if (!content.empty() && content.match_element<caf::atom_value>(0)) return {};
   v1::ActorEvent event;
@@ -45,6 +58,11 @@ std::optional<v1::ActorEvent> describe(const caf::mailbox_element& mail) {
   if (const auto* sender =
           mail.sender ? dynamic_cast<caf::local_actor*>(mail.sender->get()) : nullptr)
     event.set_from(sender->name() == std::string_view{"scheduled_actor"} ? "" : sender->name());
+  if (const auto* message = message_in(content)) {
+    event.set_summary(summarize(*message, shows_keys));
+    if (auto node = sender_in(*message); !node.empty() && !mail.mid.is_response())
+      event.set_from(std::move(node));
+  }
   const auto itself = [](const auto& it) -> const auto& { return it; };
   add_body<v1::PartitionCommand>(content, &v1::PartitionCommand::command, event);
   add_body<v1::RoutedCommand>(content, &v1::RoutedCommand::command, event);

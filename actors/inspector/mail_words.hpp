@@ -1,4 +1,4 @@
-/// MAIL WORDS: what a watcher is told of a message: its name and its request, never its content.
+/// MAIL WORDS: what a watcher is told of a message: its name, its request and a summary.
 #pragma once
 
 #include "messages/dunlin/v1/inspect.pb.h"
@@ -9,7 +9,8 @@
 
 namespace dunlin::inspection {
 
-/// Fills `what`, `from` (the kind of actor) and `trace_id`. None: a timer of the actor's own.
-std::optional<v1::ActorEvent> describe(const caf::mailbox_element& mail);
+/// Fills `what`, `from` (the kind of actor, or its node), `trace_id` and `summary`. Returns nothing
+/// for a timer of the actor's own.
+std::optional<v1::ActorEvent> describe(const caf::mailbox_element& mail, bool shows_keys = false);
 
 }  // namespace dunlin::inspection

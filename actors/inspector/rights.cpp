@@ -16,7 +16,7 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-constexpr std::array<std::string_view, 19> readers{"GetMembers",
+constexpr std::array<std::string_view, 20> readers{"GetMembers",
                                                    "GetAdmissionStatus",
                                                    "GetAnnouncerStatus",
                                                    "GetBalancerStatus",
@@ -34,7 +34,8 @@ constexpr std::array<std::string_view, 19> readers{"GetMembers",
                                                    "PartitionQuery",
                                                    "RoutedQuery",
                                                    "GetActorStatus",
-                                                   "GetJobs"};
+                                                   "GetJobs",
+                                                   "GetState"};
 
 constexpr std::size_t logged_name_bytes_max = 200;
 

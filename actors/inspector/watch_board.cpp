@@ -63,7 +63,7 @@ struct watch_board::watcher {
     if (turns.size() >= actors_max) return;
     turns.try_emplace(name, address, [this, name, address](const caf::mailbox_element& mail) {
       if (response_filter::is_dropped(address, mail)) return;
-      auto event = has_room() ? describe(mail) : std::nullopt;
+      auto event = has_room() ? describe(mail, shows_keys) : std::nullopt;
       if (!event) return;
       event->set_name(name);
       add(std::move(*event), mail.sender ? mail.sender->id() : 0);
@@ -87,6 +87,7 @@ struct watch_board::watcher {
 
   caf::actor_clock& clock;
   std::vector<std::string> patterns;
+  bool shows_keys = false;
   caf::actor_clock::time_point until;
   std::mutex guard;  // of the next two
   std::vector<seen> events;
@@ -108,7 +109,11 @@ result<void> watch_board::watch(const v1::WatchActors& wish, const actors& all,
   if (!watchers_.contains(wish.watcher()) && watchers_.size() >= watchers_max)
     return ec::overloaded;
   auto& one = watchers_[wish.watcher()];
-  if (!one) one = std::make_unique<watcher>(clock_);
+  // Who knows a watcher's number must not get the keys that it has collected.
+  if (!one || one->shows_keys != wish.shows_keys()) {
+    one = std::make_unique<watcher>(clock_);
+    one->shows_keys = wish.shows_keys();
+  }
   one->until = clock_.now() + lease;
   if (one->patterns != patterns) {
     // The admin plane believes a caller who says that it only renews.

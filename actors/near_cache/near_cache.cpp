@@ -291,7 +291,8 @@ core::effects drop(self_pointer self, const cache_dropped& what) {
 
 // ---- operators ----
 
-v1::CacheStatus status_of(const near_cache_state& state) {
+v1::CacheStatus status_of(self_pointer self) {
+  const auto& state = self->state;
   const auto type = state.options.type->name;
   auto count = state.core->figures();
   if (state.options.leases) {
@@ -301,7 +302,10 @@ v1::CacheStatus status_of(const near_cache_state& state) {
     count.hits += hits.all;
     count.negative_hits += hits.absent;
   }
-  return near_cache_status(*state.core, count, type, state.options.service, state.ages);
+  auto status = near_cache_status(*state.core, count, type, state.options.service, state.ages);
+  if (const auto proof = state.core->oldest_proof())
+    status.set_proof_age_ms(std::max<std::int64_t>((now(self) - *proof).count(), 0));
+  return status;
 }
 
 bool sensible(const set_cache& wish) {
@@ -400,7 +404,7 @@ near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options
         return accepted{};
       },
       [self](const change_caches& wish) { return change(self, wish); },
-      [self](const v1::GetCacheStatus&) { return status_of(self->state); },
+      [self](const v1::GetCacheStatus&) { return status_of(self); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;
         give_up_writes(self);

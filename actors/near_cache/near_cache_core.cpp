@@ -39,6 +39,13 @@ near_cache_core::time near_cache_core::proof_of(const cache_entry& entry) const 
   return covered ? std::max(*proven, entry.proven_at) : entry.proven_at;
 }
 
+std::optional<near_cache_core::time> near_cache_core::oldest_proof() const {
+  std::optional<time> oldest;
+  for (const auto& [id, state] : partitions_)
+    if (state.proven && (!oldest || *state.proven < *oldest)) oldest = state.proven;
+  return oldest;
+}
+
 bool near_cache_core::fresh_enough(time now, const cache_slot& slot) const {
   return slot.held && !expired(now, slot) &&
          (now - proof_of(slot.entry) <= parameters_.staleness_max || planted(bug::served_unproven));

@@ -146,6 +146,8 @@ public:
   const near_cache_parameters& parameters() const { return parameters_; }
   near_cache_figures figures() const;
   bool mirroring() const { return mirroring_; }
+  /// Returns up to when all changes are known, in the partition that is furthest behind.
+  std::optional<time> oldest_proof() const;
   std::size_t waiting() const { return readers_; }
   std::size_t tickets() const { return tickets_.size(); }
   /// Stops the process if something contradicts itself. O(n), for tests.

@@ -13,6 +13,7 @@ void serve_inspection(const admin_call& call) {
   v1::Inspect wish;
   if (!wish.ParseFromString(call.body))
     return refuse(exchange, 400, "send a dunlin.v1.Inspect as Protobuf bytes");
+  if (wish.has_watch() && !call.may_change) wish.mutable_watch()->clear_shows_keys();
   const auto needed = inspection::needed_for(wish);
   const auto allowed = call.may_change || needed == inspection::right::read;
   // A watch fetches several times a second; what it watches is logged when that changes.

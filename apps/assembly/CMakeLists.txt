@@ -7,7 +7,7 @@ dunlin_library(node_status COLD GROUP cluster_view SOURCES coherence_status.cpp 
 # A node over ports of any kind.
 dunlin_library(node NODE COLD SOURCES node.cpp ballast.cpp home.cpp node_balance.cpp life.cpp message_loss.cpp node_cache.cpp layout_seeker.cpp note_keeper.cpp
     node_database.cpp node_router.cpp node_managers.cpp node_log.cpp incarnation.cpp node_storage.cpp
-    node_gauges.cpp node_sealing_manager.cpp node_secrets.cpp secret_delivery.cpp node_figures.cpp node_inspection.cpp node_faults.cpp cache_instruction.cpp
+    node_gauges.cpp node_sealing_manager.cpp node_secrets.cpp secret_delivery.cpp node_figures.cpp node_inspection.cpp actor_states.cpp node_faults.cpp cache_instruction.cpp
     node_keys.cpp node_declarations.cpp node_discovery.cpp node_regions.cpp gate_ports.cpp node_layout.cpp node_roster.cpp node_settings.cpp node_access.cpp node_audit.cpp node_backups.cpp node_disks.cpp node_disk_watch.cpp
     node_folder.cpp folder_guard.cpp folder_record.cpp outgoing_hold.cpp roles.cpp node_files.cpp node_classes.cpp node_events.cpp node_replication.cpp node_tenants.cpp node_rest.cpp
   LINK dunlin::auditor dunlin::audit_module dunlin::scrub dunlin::damage_module dunlin::size_manager dunlin::walk_manager dunlin::walks_module dunlin::sizes_module dunlin::heartbeat_merger dunlin::tenant_manager dunlin::usage_module dunlin::file_limits_module dunlin::importing_module dunlin::replication dunlin::replication_module dunlin::events dunlin::event_module dunlin::class_manager dunlin::class_module dunlin::store_link dunlin::file_manager dunlin::file_module dunlin::nfs_gateway dunlin::rpc

@@ -2,6 +2,7 @@
 
 #include "actors/admission/connection/connection_table.hpp"
 #include "actors/inspector/inspector.hpp"
+#include "apps/assembly/actor_states.hpp"
 #include "apps/assembly/node_faults.hpp"
 #include "apps/assembly/node_figures.hpp"
 #include "messages/services.hpp"
@@ -80,7 +81,8 @@ inspection::directory::entries typed_actors(const node_context& of, const inspec
 }
 
 /// The rest by what the node calls them; those of one kind are counted.
-void add_untyped(inspection::directory::entries& all, const kept_actors& kept) {
+void add_untyped(inspection::directory::entries& all, const kept_actors& kept,
+                 const metrics& counts) {
   std::set<caf::actor_id> have_names;
   for (const auto& [name, one] : all)
     have_names.insert(one.address.id());
@@ -91,7 +93,8 @@ void add_untyped(inspection::directory::entries& all, const kept_actors& kept) {
   }
   for (const auto& [kind, actors] : kinds)
     for (std::size_t i = 0; i < actors.size(); ++i)
-      all[actors.size() == 1 ? kind : fmt::format("{}/{}", kind, i + 1)] = {actors[i]};
+      all[actors.size() == 1 ? kind : fmt::format("{}/{}", kind, i + 1)] =
+          with_state(kind, actors[i], counts);
 }
 
 }  // namespace
@@ -124,7 +127,7 @@ void show_request(inspection::directory& to, const connection_table& open, const
 
 inspector_actor start_inspector(const node_context& of, const inspected_roles& roles) {
   auto all = typed_actors(of, roles);
-  add_untyped(all, roles.kept);
+  add_untyped(all, roles.kept, *of.ports.counts);
   for (auto& [name, one] : all)
     of.actors->add(name, std::move(one));
   for (const auto& [id, one] : roles.database.replicas->all())

@@ -115,7 +115,7 @@ uses load_meter::all(bool credited) const {
     auto load = measured(channel);
     if (credited && follows_connections(of))
       load = std::max(0.0, load + credit(channel) * capacity);
-    made.push_back({of, load, capacity});
+    made.push_back({of, std::max(load, floor_ * channel.native), capacity});
   }
   return made;
 }

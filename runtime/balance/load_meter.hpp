@@ -39,6 +39,9 @@ public:
   /// What was measured so far is kept.
   void configure(load settings) { settings_ = std::move(settings); }
 
+  /// From now on, each resource counts as used to at least this fraction. It is for faults.
+  void set_floor(double fraction) { floor_ = fraction; }
+
   /// Resources that are not among them are no longer measured.
   void on_sample(time now, const std::vector<resource_sample>& measured);
 
@@ -81,6 +84,7 @@ private:
   load settings_;
   std::array<channel, all_resources.size()> channels_;
   std::optional<time> last_;
+  double floor_ = 0;
 };
 
 }  // namespace dunlin::balance

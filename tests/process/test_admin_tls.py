@@ -116,7 +116,7 @@ class Tls(unittest.TestCase):
         with self.subTest("core dumps"):
             self.assertEqual(resource.prlimit(self.cluster.pid("n1"), resource.RLIMIT_CORE)[0], 0)
 
-    def test_a_file_without_insecure_needs_tls_beyond_loopback(self):
+    def test_u7_a_file_without_insecure_needs_tls_beyond_loopback(self):
         self.make().up()
         self.use_every_client()
         self.assertEqual([self.ask(name="n1"), self.ask(), self.ask("/metrics"), self.ask("/health/ready")], [200, 403, 403, 200])

@@ -31,7 +31,7 @@ class Schedule(unittest.TestCase):
     def schedule(cluster):
         return json.loads(dunlin("backup", "status", cluster.file, "--json").stdout)
 
-    def test_the_job_outlives_its_node_and_its_backup_is_restored(self):
+    def test_u13_the_job_outlives_its_node_and_its_backup_is_restored(self):
         store = self.cluster(nodes=1)
         store.up()
         store.s3("n1").create_bucket(Bucket="offsite")

@@ -57,7 +57,7 @@ class Contents(Served):
         wait_for("the order and its deletions are audited", 30, lambda: all(
             name in self.node.run("audit")[1] for name in ("EmptyBucket", "DeleteObjects")))
 
-    def test_the_manual_of_the_rewind(self):
+    def test_x6_the_manual_of_the_rewind(self):
         before = self.shell("date -u +%FT%T.%3NZ").strip()
         self.put("2027/unversioned")
         self.assertIn("has no versions", self.shell(f"dunlin bucket rewind photos --to {before}", code=1))

@@ -44,7 +44,7 @@ class Clients(ClusterTest):
             aws_access_key_id=keys["AccessKeyId"], aws_secret_access_key=keys["SecretAccessKey"],
             aws_session_token=keys.get("SessionToken"), config=Config(**config))
 
-    def test_presigned_urls(self):
+    def test_u2_presigned_urls(self):
         where = {"Bucket": self.bucket, "Key": ODD_KEY}
         for version in ("s3v4", "s3"):
             link = self.client("s3", signature_version=version).generate_presigned_url

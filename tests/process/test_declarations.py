@@ -15,7 +15,7 @@ FIRST, SECOND = "0123456789-first", "0123456789-second"
 
 
 class Declarations(unittest.TestCase):
-    def test_the_example_of_the_manual(self):
+    def test_u13_the_example_of_the_manual(self):
         node = ServedNode(self)
         secret, settings = node.home / "secret", node.home / "settings.toml"
         example = re.search(r"```toml\n(.*?)```", (ROOT / "docs/declarations.md").read_text(), re.S)[1]

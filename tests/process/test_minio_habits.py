@@ -76,7 +76,7 @@ class McAdmin(Served):
     def reads(self, *keys):
         return code_of(self.client(keys=keys).get_object, Bucket="uploads", Key="a")
 
-    def test_the_init_job_runs_twice_and_is_audited(self):
+    def test_u14_the_init_job_runs_twice_and_is_audited(self):
         self.shell(self.job)
         app = self.client(keys=("app", "app-secret"))
         self.assertEqual([one["Key"] for one in app.list_objects_v2(Bucket="uploads")["Contents"]], ["a"])

@@ -68,7 +68,7 @@ class Served(unittest.TestCase):
         wait_for(f"an audit record with {texts}", 20, lambda: any(
             all(text in line for text in ("ChangeSetting", *texts)) for line in node.run("audit", "--json")[1].splitlines()), every=0.5)
 
-    def test_all_nodes_follow_commands_and_changed_variables(self):
+    def test_u13_all_nodes_follow_commands_and_changed_variables(self):
         first, second, third = nodes = self.grown({**FIRST, **CALM}, {}, {"DUNLIN_AUDIT__REQUESTS": "all"})
         self.assertEqual([encrypts(one) for one in nodes], [True] * 3)
         self.assertRegex(self.does(second, "settings"), 'audit.requests = "writes" +# the file or variables of n1')

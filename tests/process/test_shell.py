@@ -25,8 +25,8 @@ def piped(cluster, lines, *options, token=None):
 class Live(ClusterTest):
     roles = '["database", "storage", "access", "queue", "balancer"]'
 
-    def open(self, *options):
-        shell = Terminal([BINARY, "shell", self.cluster.file, *options], {"XDG_STATE_HOME": self.cluster.folder})
+    def open(self, *options, token=None):
+        shell = Terminal([BINARY, "shell", self.cluster.file, *options], {"XDG_STATE_HOME": self.cluster.folder, "DUNLIN_TOKEN": token or ""})
         self.addCleanup(self.wait_until_whole)
         self.addCleanup(shell.close)
         shell.expect("test> ")
@@ -41,7 +41,7 @@ class Live(ClusterTest):
             end
             """).returncode == 0, every=0.3)
 
-    def test_the_files_that_run_simulated_run_live_and_leave_no_fault(self):
+    def test_x1_the_files_that_run_simulated_run_live_and_leave_no_fault(self):
         for name in ("every_actor_answers", "an_election_is_watched", "leader_is_paused", "cache_is_cut_off", "node_is_slow",
                      "disk_is_full", "a_request_is_explained", "a_request_is_explained"):
             done = dunlin("run", self.cluster.file, str(TESTS / "scenarios" / f"{name}.lua"), "--live")
@@ -105,6 +105,13 @@ class Live(ClusterTest):
             done = piped(self.cluster, line, "--unsafe", token=token)
             self.assertEqual(done.returncode, 1, line)
             self.assertRegex(done.stdout, "only reads|admin token")
+        self.cluster.s3("n1").create_bucket(Bucket="seen")
+        for given, key in (token, "key=?"), (None, 'key="hidden-name"'):
+            shell = self.open(token=given)
+            shell.type('watch("*/queue", "EnqueueUpdates")\n')
+            shell.expect("watching")
+            self.cluster.s3("n1").put_object(Bucket="seen", Key="hidden-name")
+            shell.expect(key)
         self.assertIn("refuses the token", piped(self.cluster, "1", token="read.0").stdout)
 
         def status_of(path, body=None):

@@ -70,6 +70,9 @@ class Verdicts(InFolder):
               expect(kinds[kind], "no " .. kind .. " has answered")
             end""", on=self.write(text, "all.toml"))
 
+    def test_a_key_is_shown_on_one_line(self):
+        self.ends(0, r"""s3("n1"):put "/work"; s3("n1"):put("/work/a\n\27[2Jb", "x"); show(s3("n1"):list "/work")""", r"a\x0a\x1b[2Jb")
+
     def test_what_proves_nothing_does_not_pass(self):
         for script in ("", 'sleep "1s"', 's3("n1"):put("/no-bucket/key", "refused")'):
             self.ends(1, script, "undecided: it proved nothing")
@@ -322,6 +325,14 @@ class Manual(InFolder):
         self.assertGreaterEqual(len(scripts), 2)
         for script in scripts:
             self.ends(0, script, on=LAPTOP)
+
+    def test_U8_its_session_follows_a_change_and_a_connection(self):
+        script = re.search(r"### Follow a change.*?```lua\n(.*?)```", self.PAGE, re.S)[1]
+        said = self.ends(0, script, on=LAPTOP)
+        for line in (r"/leader/\d+ < PartitionCommand PutObject", r'/queue < EnqueueUpdates .*key="price"',
+                     r'n2/cache_update < CacheBatch  from n\d .*key="price"', r"OfferConnection  from n\d .*attempt=1", r"attempt=2"):
+            self.assertRegex(said, line)
+        self.assertNotRegex(said, "9\\.90|crc")
 
     def test_it_names_every_verb_and_each_has_help(self):
         verbs = re.findall(r"^(\w+)", self.ends(1, "help()").partition('help "VERB"')[0], re.M)

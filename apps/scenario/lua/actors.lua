@@ -103,32 +103,83 @@ function D.covers(pattern, name) return pattern == "" or name == pattern or name
 
 local actor_columns = D.columns("name", "messages")
 
-D.verb("actors([NAME])", 'The actors of all nodes that answer, with the messages that each takes: "n1", "n1/cache", "*/leader".',
-  function(address)
-    local wanted, pattern = D.split(address or "*")
-    if wanted ~= "*" then D.node(wanted) end
-    local rows = {}
-    ask_all({list = {}}, function(node, answer)
-      D.known[node] = answer.actors
-      for _, one in ipairs(answer.actors) do
-        if (wanted == "*" or wanted == node) and D.covers(pattern, one.name) then
-          rows[#rows + 1] = setmetatable({name = node .. "/" .. one.name, node = node, messages = one.messages}, actor_columns)
-        end
+local function find_actors(address)
+  local wanted, pattern = D.split(address)
+  if wanted ~= "*" then D.node(wanted) end
+  local rows = {}
+  ask_all({list = {}}, function(node, answer)
+    D.known[node] = answer.actors
+    for _, one in ipairs(answer.actors) do
+      if (wanted == "*" or wanted == node) and D.covers(pattern, one.name) then
+        rows[#rows + 1] = setmetatable({name = node .. "/" .. one.name, node = node, messages = one.messages}, actor_columns)
       end
-    end)
-    return rows
+    end
   end)
+  return rows
+end
+
+D.verb("actors([NAME])", 'The actors of all nodes that answer, with the messages that each takes: "n1", "n1/cache", "*/leader".',
+  function(address) return find_actors(address or "*") end)
+
+local not_found = 7  -- dunlin::ec
+
+--- Gives the answers by the names of their actors, or nil if the pattern covers none. An actor may end meanwhile.
+local function ask_each(pattern, message, fields)
+  local answers
+  for _, actor in ipairs(find_actors(pattern)) do
+    local node, name = D.split(actor.name)
+    local answer, why, code = D.try_ask(node, name, message, fields)
+    if not answer and code ~= not_found then D.fail("%s: %s", actor.name, why) end
+    answers = answers or {}
+    answers[actor.name] = answer
+  end
+  return answers
+end
 
 D.ask = D.verb("ask(NAME [, MESSAGE [, FIELDS]])",
-  'Sends an actor a message and gives its answer; without a message its state: ask "n1/partition/0".',
+  'Sends an actor a message and gives its answer; without a message its state: ask "n1/partition/0". '
+    .. 'A pattern such as "*/queue" or "n1/cache" gives the answers of its actors by name.',
   function(address, message, fields)
     local node, name = D.split(address)
     if message ~= nil then D.check(message, "string", "a message's name") end
     if fields ~= nil and message == nil then D.fail("fields need the name of a message") end
     if fields ~= nil then D.check(fields, "table", "a message's fields") end
-    local answer, why = D.try_ask(D.node(node), name == "" and "manager" or name, message or "", fields)
-    return answer or D.fail("%s", why)
+    if name == "" then name = "manager" end
+    if node == "*" then return ask_each("*/" .. name, message or "", fields) or D.fail("no node has an actor '%s'", name) end
+    local answer, why, code = D.try_ask(D.node(node), name, message or "", fields)
+    return answer or code == not_found and ask_each(address, message or "", fields) or D.fail("%s", why)
   end)
+
+local top_columns = D.columns("name", "cpu_percent", "waiting", "replies_awaited", "next")
+
+local function survey()
+  local states = {}
+  local why = ask_all({list = {with_status = true}}, function(node, answer)
+    for _, one in ipairs(answer.actors) do states[node .. "/" .. one.name] = one.state or false end
+  end)
+  if why then D.tell("a node is left out: %s", why) end
+  return states
+end
+
+D.verb("top([COUNT [, TIME]])", "Lists the busiest actors of all nodes: first the stuck ones, then by their CPU time in TIME and their mailboxes. "
+  .. 'The defaults are 15 and "1s".', function(count, time)
+  if math.type(count or 15) ~= "integer" or (count or 15) < 1 then D.fail("the count of actors is a whole number from 1") end
+  local before, began = survey(), core.now()
+  D.sleep(time or 1)
+  local after, rows, weights = survey(), {}, {}
+  local span = math.max(core.now() - began, 1e-3)
+  for name, state in D.pairs(after) do
+    local row = {name = name, next = "STUCK"}
+    if state then
+      local used = before[name] and math.max(state.cpu_us - before[name].cpu_us, 0) or 0
+      row = {name = name, cpu_percent = used // (span * 1e3) / 10, waiting = state.messages_waiting,
+             replies_awaited = state.replies_awaited, next = state.next_messages[1]}
+    end
+    rows[#rows + 1], weights[row] = setmetatable(row, top_columns), state and row.cpu_percent + row.waiting or math.huge
+  end
+  D.sort(rows, function(a, b) return weights[a] > weights[b] end)
+  return table.move(rows, 1, math.min(count or 15, #rows), 1, {})
+end)
 
 local function has_labels(labels, wanted)
   for name, value in D.pairs(wanted) do

@@ -31,19 +31,21 @@ local function scalar(value, kind)
   return D.tostring(value)
 end
 
+--- A key with a line break must not look like two. core.say escapes the other control characters.
+local function on_one_line(text) return (text:gsub("[\n\t]", {["\n"] = "\\x0a", ["\t"] = "\\x09"})) end
+
 --- On one line; nil if it is nothing or empty.
 local function cell(value, kind)
   if value == nil or value == "" then return nil end
-  if has_words(value) then return scalar(value, kind) end
+  if has_words(value) then return on_one_line(scalar(value, kind)) end
   if not is_list(value) then return next(value) ~= nil and "{…}" or nil end
   if not has_words(value[1]) then return ("(%d)"):format(#value) end
   local words = {}
-  for i, item in ipairs(value) do words[i] = scalar(item, kind) end
+  for i, item in ipairs(value) do words[i] = on_one_line(scalar(item, kind)) end
   return table.concat(words, ", ")
 end
 
 local function shortened(text)
-  text = text:gsub("\n", " ")
   if width(text) <= cell_width_max then return text end
   return text:sub(1, (utf8.len(text) and utf8.offset(text, cell_width_max) or cell_width_max) - 1) .. "…"
 end
@@ -94,6 +96,7 @@ function D.columns(...)
 end
 
 function D.shown(value)
+  if has_words(value) then return value == nil and "nil" or scalar(value) end
   local lines = {}
   add_value(lines, "", value)
   return table.concat(lines, "\n")

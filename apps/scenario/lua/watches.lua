@@ -14,15 +14,15 @@ local function concerns(watch, node) return watch.node == "*" or watch.node == n
 local function words_of(event)
   if event.kind == "BEGAN" then return "began" end
   if event.kind == "ENDED" then return event.what == "" and "ended" or "ended: " .. event.what end
-  return ("< %s%s%s"):format(event.what, event.from ~= "" and "  from " .. event.from or "",
-                             event.request_id ~= "" and "  " .. event.request_id or "")
+  local function apart(text) return text ~= "" and "  " .. text or "" end
+  return ("< %s%s%s%s"):format(event.what, event.from ~= "" and "  from " .. event.from or "", apart(event.request_id), apart(event.summary))
 end
 
-local event_columns = D.columns("at", "name", "kind", "what", "from", "request_id")
+local event_columns = D.columns("at", "name", "kind", "what", "from", "request_id", "summary")
 
 local function deliver(node, said)
   local event = setmetatable({at = core.now() - said.age_us / 1e6, name = node .. "/" .. said.name, kind = said.kind,
-                              what = said.what, from = said.from, request_id = said.trace_id}, event_columns)
+                              what = said.what, from = said.from, request_id = said.trace_id, summary = said.summary}, event_columns)
   for _, watch in ipairs(watches) do
     if concerns(watch, node) and D.covers(watch.pattern, said.name)
         and (not watch.only or said.kind ~= "HEARD" or said.what:find(watch.only, 1, true)) then
@@ -44,7 +44,7 @@ local function fetch(node, done)
     if concerns(watch, node) then names[#names + 1] = watch.pattern end
   end
   local told = #names .. ":" .. table.concat(names, "\n")
-  core.inspect(node, {watch = {names = names, renews = polls[node] == told}}, fetch_timeout, function(answer)
+  core.inspect(node, {watch = {names = names, renews = polls[node] == told, shows_keys = true}}, fetch_timeout, function(answer)
     for _, event in ipairs(answer.events) do deliver(node, event) end
     if answer.events_missed > 0 then D.tell("%s: %d events were too many to be kept", node, answer.events_missed) end
     done(answer.failure and answer.failure.detail, #names > 0)

@@ -1,10 +1,10 @@
 -- Busy nodes refuse first attempts, and explain() shows why a connection was refused everywhere.
 needs {balancer = 1, access = 2}
-set_balance {["accept.against"] = "literal", ["accept.steps"] = "[0.5, 0.9]", ["rebalance.enabled"] = false,
-             ["load.sample_interval"] = "1s", ["load.latest_weight"] = 1}
+set_balance {["accept.against"] = "literal", ["accept.steps"] = "[0.5, 0.9]", ["rebalance.enabled"] = false}
+sleep "2s"
 for _, node in ipairs(nodes "access") do set_load(node, 0.7) end
 
-eventually("20s", "a connection needs a second attempt", function()
+eventually("1s", "a connection needs a second attempt", function()
   local client = s3 "balancer"
   local story = explain(client:get "/")
   client:close()

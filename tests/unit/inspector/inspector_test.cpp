@@ -1,6 +1,8 @@
 // U8: the bounds and leases of a node's inspector.
 #include "actors/inspector/inspector.hpp"
 
+#include "actors/inspector/summary.hpp"
+#include "messages/dunlin/v1/cache.pb.h"
 #include "messages/node.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
 #include "runtime/simulation/virtual_time.hpp"
@@ -88,6 +90,36 @@ TEST_F(Inspector, AsksByNameAndSendsWhatIsUnsafeOnlyWhenToldSo) {
   EXPECT_EQ(send("manager", "BeginDrain", true).message(), "BeginDrainReply");
   EXPECT_THAT(send("manger", "").failure().detail(), HasSubstr("did you mean 'manager'?"));
   EXPECT_THAT(send("manager", "GetNodStatus").failure().detail(), HasSubstr("'GetNodeStatus'?"));
+}
+
+TEST(MessageSummary, U8_ItIsBoundedAndShowsKeysOnlyIfAllowedAndValuesNever) {
+  v1::CacheBatch batch;
+  batch.set_queue("n3");
+  auto& changes = *batch.add_changes();
+  changes.set_type("object");
+  auto& update = *changes.add_updates();
+  update.set_tick(7);
+  update.set_key(std::string(16, 'b') + "a\nkey");
+  update.set_value("private");
+  EXPECT_EQ(inspection::sender_in(batch), "n3");
+  EXPECT_EQ(inspection::summarize(batch, true),
+            R"(changes{type="object" updates{tick=7 key="a\nkey"}})");
+  EXPECT_EQ(inspection::summarize(batch, false), R"(changes{type="object" updates{tick=7 key=?}})");
+  for (int number = 0; number < 1000; ++number)
+    changes.add_updates()->set_key(std::string(1000, '\xff'));
+  EXPECT_LT(inspection::summarize(batch, true).size(), inspection::summary_bytes_max + 8);
+}
+
+TEST_F(Inspector, U8_AWatcherThatMayNotSeeKeysGetsNoneThatWereCollected) {
+  v1::Inspect with_keys;
+  with_keys.mutable_watch()->set_watcher(1);
+  with_keys.mutable_watch()->add_names("manager");
+  with_keys.mutable_watch()->set_shows_keys(true);
+  inspect(with_keys);
+  send("manager", "");
+  EXPECT_EQ(inspect(with_keys).events_size(), 1);
+  send("manager", "");
+  EXPECT_EQ(watch(1).events_size(), 0);
 }
 
 TEST_F(Inspector, AnyActorReportsWhatWaitsInItsMailboxAndWhatItWaitsFor) {
