@@ -54,7 +54,8 @@ struct shape {
     if (roles.find("database") != roles.npos) ++databases;
     if (roles.find("storage") != roles.npos) ++storages;
     text += fmt::format(
-        "\n[[node]]\nname = \"n{0}\"\nroles = [{1}]\nrack = \"r{2}\"\ncontrol = "
+        "\n[[node]]\nname = \"n{0}\"\nroles = [{1}]\nrack = \"r{2}\"\nlabels = [\"any\"]\ncontrol "
+        "= "
         "\"127.0.0.1:7{0}01\"\n"
         "bulk = \"127.0.0.1:7{0}02\"\nadmin = \"127.0.0.1:7{0}03\"\n",
         number, roles, number % 3);

@@ -67,6 +67,26 @@ bool is_in_place(const v1::ClusterMap& map, std::string_view bucket_id, const la
   });
 }
 
+bool shows_pinned_key(const v1::ClusterMap& map, const spot& cut) {
+  constexpr std::size_t shard_key_bytes = 3;  // the cuts of a file bucket name no file
+  return cut.key().size() > shard_key_bytes && !recorded_pin(map, cut.bucket_id()).empty();
+}
+
+label_list labels_for_root_majority(const v1::ClusterMap& map) {
+  std::set<label_list> pins{{}, default_pin(map)};
+  for (const auto& one : map.classes().voters())
+    pins.emplace(one.labels().begin(), one.labels().end());
+  if (pins.size() != 2) return {};
+  const auto& labels = *pins.rbegin();
+  std::set<std::string> zones, pinned_zones;
+  for (const auto& one : map.members()) {
+    if (!one.database() || one.state() == v1::Member::REMOVED) continue;
+    zones.insert(one.zone());
+    if (has_labels(map, labels, one.name())) pinned_zones.insert(one.zone());
+  }
+  return zones.size() == 2 && pinned_zones.size() == 1 ? labels : label_list();
+}
+
 // The upper one comes first, so that the bucket's rows are handed over only once.
 std::vector<spot> borders_of(const v1::ClassTable::Voters& bucket) {
   if (bucket.labels().empty()) return {};

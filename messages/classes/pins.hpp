@@ -29,6 +29,12 @@ bool has_labels(const v1::ClusterMap& map, const label_list& labels, std::string
 /// Returns whether all partitions of the bucket follow these labels, and have no replica elsewhere.
 bool is_in_place(const v1::ClusterMap& map, std::string_view bucket_id, const label_list& labels);
 
+/// Every node stores the map, and with it the key at which a partition begins.
+bool shows_pinned_key(const v1::ClusterMap& map, const spot& cut);
+/// With two zones, the root partition has its majority in one of them anyway. Returns the labels
+/// that all pins share if their nodes lie in one of the two, because those buckets need it there.
+label_list labels_for_root_majority(const v1::ClusterMap& map);
+
 /// Returns the places at which a pinned bucket's partitions must begin and end.
 std::vector<spot> borders_of(const v1::ClassTable::Voters& bucket);
 

@@ -48,8 +48,13 @@ TEST_F(PinnedBucket, F17ItsRowsMoveToPartitionsOfItsOwnAndStayThere) {
   EXPECT_EQ(own.first_hash(), own.last_hash());
   EXPECT_THAT(own.nodes(), testing::ElementsAre(testing::StartsWith("e")));
   EXPECT_THAT(world.unreadable(), IsEmpty());
+  const auto id = world.cluster.layout().classes().voters(0).bucket_id();
+  EXPECT_TRUE(classes::shows_pinned_key(world.cluster.layout(), spot::of(id, "patient-75")));
+  EXPECT_FALSE(classes::shows_pinned_key(world.cluster.layout(), spot::of(id, "/80")));
+  world.await("the root partition has followed",
+              [&] { return world.cluster.partition_nodes(0).front().starts_with('e'); });
 
-  v1::LayoutOrder merge, drain;
+  v1::LayoutOrder merge;
   merge.set_action(v1::LayoutOrder::MERGE);
   merge.set_partition(own.id());
   EXPECT_THAT(refusal_of(merge), HasSubstr("the pinned bucket data"));
@@ -61,7 +66,7 @@ TEST_F(PinnedBucket, F17ItsRowsMoveToPartitionsOfItsOwnAndStayThere) {
   EXPECT_EQ(refusal_of(merge), "");
 }
 
-TEST_F(PinnedBucket, F17TheDefaultClassPinsAllPartitionsButTheRoot) {
+TEST_F(PinnedBucket, F17TheDefaultClassPinsAllPartitionsWithoutASplit) {
   world.put("small", 100);
   world.order(class_order(classes::ClassOrder::MAKE_DEFAULT, "east"));
   await_pinned();

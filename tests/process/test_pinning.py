@@ -40,6 +40,7 @@ class Pinning(unittest.TestCase):
             s3.put_object(Bucket=bucket, Key=key, Body=body)
             s3.put_object(Bucket="loose", Key=key.replace("private", "public"), Body=body.replace(b"private", b"public"))
         self.cluster.wait_verdict("ok")
+        self.assertLessEqual(sum(any(one.get("partition", 0) == 0 for one in self.cluster.ask_admin(node)["replicas"]) for node in OUTSIDE), 1)
 
         for node in OUTSIDE:
             self.cluster.kill(node)

@@ -97,7 +97,9 @@ class Clients(ClusterTest):
         after = cache.stats()
         self.assertEqual((after["hits"] - before["hits"], after["misses"] - before["misses"]), (1, 0))
         self.assertGreater(min(after["bytes"], after["resets"], after["misses"]), 0)
-        self.assertRaises(ValueError, Cache, " , ", "told")
+        wait_for("the listener's error stays", 5, lambda: "KeyError" in cache.stats()["last_error"])
+        for endpoint in " , ", "localhost:9000":
+            self.assertRaises(ValueError, Cache, endpoint, "told")
 
     def test_u12_the_example_follows_its_flag(self):
         self.create_bucket("config")

@@ -70,6 +70,10 @@ class Verdicts(InFolder):
               expect(kinds[kind], "no " .. kind .. " has answered")
             end""", on=self.write(text, "all.toml"))
 
+    def test_top_and_patterns_name_a_node_that_they_leave_out(self):
+        said = self.ends(0, 'pause "n2"; top(); ask "*/queue"; expect(true)', on=LAPTOP)
+        self.assertEqual(said.count("n2 does not answer, and is left out"), 2)
+
     def test_a_key_is_shown_on_one_line(self):
         self.ends(0, r"""s3("n1"):put "/work"; s3("n1"):put("/work/a\n\27[2Jb", "x"); show(s3("n1"):list "/work")""", r"a\x0a\x1b[2Jb")
 

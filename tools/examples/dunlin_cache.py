@@ -27,11 +27,12 @@ class Cache:
         """`endpoint` is a URL, several with commas between them, or a list. The cache moves on to the next when one fails."""
         endpoints = endpoint.split(",") if isinstance(endpoint, str) else endpoint
         self.urls = [f"{one.strip().rstrip('/')}/{bucket}" for one in endpoints if one.strip()]
-        if not self.urls:
-            raise ValueError("a cache needs an endpoint")
+        if not self.urls or not all(url.startswith(("http://", "https://")) for url in self.urls):
+            raise ValueError("a cache needs endpoints that begin with http:// or https://")
         self.current, self.prefix, self.staleness_max, self.bytes_max = 0, prefix, staleness_max, bytes_max
         self.counts, self.last_error, self.moved_at = {"hits": 0, "misses": 0, "resets": 0}, "", now()
         self.listener: Callable[[str], object] | None = None
+        self.listener_error = ""
         self.wait, self.aws = min(max((staleness_max - 0.4) / 2, 0.1), 5), session.get_session()
         self.reader, self.poller = httpsession.URLLib3Session(timeout=timeout), httpsession.URLLib3Session(timeout=self.wait + 3)
         self.lock, self.closed, self.token, self.proven, self.bytes = threading.Lock(), threading.Event(), "", -math.inf, 0
@@ -106,7 +107,9 @@ class Cache:
             self.token, self.proven = news["token"], max(self.proven, sent + news.get("proven_ms", -math.inf) / 1000)
         if self.proven == before and now() - max(self.proven, self.moved_at) > self.staleness_max:  # This node may be cut off.
             self.current, self.moved_at = (self.current + 1) % len(self.urls), now()
-        self.last_error = self.notify([""] if news["reset"] else news["changed"])
+        if news["reset"] or news["changed"]:
+            self.listener_error = self.notify([""] if news["reset"] else news["changed"])
+        self.last_error = self.listener_error
         return news["reset"]
 
     def notify(self, keys: list[str]) -> str:

@@ -25,19 +25,27 @@ std::shared_ptr<const seating_rule> rule_of(const v1::ClusterMap& map, std::uint
 
 std::shared_ptr<const seating_rule> rule_of(const v1::ClusterMap& map,
                                             const v1::PartitionRecord& partition) {
-  const auto labels = classes::pin_of(map, partition);
+  const auto is_root = partition.id() == 0;
+  const auto labels =
+      is_root ? classes::labels_for_root_majority(map) : classes::pin_of(map, partition);
   if (labels.empty()) return nullptr;
   const auto rule = std::make_shared<seating_rule>();
+  // The nodes without the labels form one domain, which may have a minority of the root's voters.
+  const auto others = is_root ? (voters_wanted(map, partition) - 1) / 2 : 0;
+  rule->per_domain = std::max<std::uint32_t>(others, 1);
   for (const auto& one : map.members())
-    if (classes::has_labels(map, labels, one.name())) rule->domains[one.name()] = one.name();
+    if (classes::has_labels(map, labels, one.name()))
+      rule->domains[one.name()] = one.name();
+    else if (others > 0)
+      rule->domains[one.name()] = "";
   return rule;
 }
 
 bool follows_pin(const v1::ClusterMap& map, const v1::PartitionRecord& partition) {
-  const auto labels = classes::pin_of(map, partition);
-  return partition.founding() || std::ranges::all_of(goal_of(partition), [&](const auto& name) {
-           return classes::has_labels(map, labels, name);
-         });
+  const auto rule = partition.founding() ? nullptr : rule_of(map, partition);
+  const auto goal = goal_of(partition);
+  return !rule || std::ranges::all_of(
+                      goal, [&](const auto& name) { return rule->allows(goal, name, name); });
 }
 
 std::string shortage_of(const v1::ClusterMap& map, const v1::StorageClass& of) {

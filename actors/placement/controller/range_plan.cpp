@@ -2,6 +2,7 @@
 
 #include "actors/placement/controller/plan.hpp"
 #include "messages/classes/pins.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <fmt/format.h>
 
@@ -80,8 +81,10 @@ std::vector<spot> missing_borders(const v1::ClusterMap& map) {
 std::string split_for_pins(v1::ClusterMap& draft, const survey& said) {
   if (draft.has_handover() || draft.partitions_size() >= partitions_max) return {};
   for (const auto& border : missing_borders(draft))
-    if (may_found_on_its_nodes(draft, said, *maps::owner(draft, border)))
+    if (may_found_on_its_nodes(draft, said, *maps::owner(draft, border))) {
+      DUNLIN_REACHED("steward.split_for_pin");
       return begin_split(draft, said, border, true);
+    }
   return {};
 }
 

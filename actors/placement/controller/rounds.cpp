@@ -171,7 +171,8 @@ coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const surv
     }
     // Its leader may not be where the map is.
     const auto range = maps::range_of(*maps::find_partition(draft, due->id));
-    if (cut && maps::contains(range, *cut) && *cut != maps::begin_of(range))
+    if (cut && maps::contains(range, *cut) && *cut != maps::begin_of(range) &&
+        !classes::shows_pinned_key(draft, *cut))
       co_return begin_split(draft, said, *cut, true);
     ranges_.leave_alone(at_.work.now(), due->id);
   }

@@ -103,30 +103,39 @@ function D.covers(pattern, name) return pattern == "" or name == pattern or name
 
 local actor_columns = D.columns("name", "messages")
 
+local function tell_of_silent(has_answered)
+  for _, node in ipairs(core.nodes_with()) do
+    if not has_answered[node] then D.tell("%s does not answer, and is left out", node) end
+  end
+end
+
+--- Also gives the nodes that have answered.
 local function find_actors(address)
   local wanted, pattern = D.split(address)
   if wanted ~= "*" then D.node(wanted) end
-  local rows = {}
+  local rows, has_answered = {}, {}
   ask_all({list = {}}, function(node, answer)
-    D.known[node] = answer.actors
+    D.known[node], has_answered[node] = answer.actors, true
     for _, one in ipairs(answer.actors) do
       if (wanted == "*" or wanted == node) and D.covers(pattern, one.name) then
         rows[#rows + 1] = setmetatable({name = node .. "/" .. one.name, node = node, messages = one.messages}, actor_columns)
       end
     end
   end)
-  return rows
+  return rows, has_answered
 end
 
 D.verb("actors([NAME])", 'The actors of all nodes that answer, with the messages that each takes: "n1", "n1/cache", "*/leader".',
-  function(address) return find_actors(address or "*") end)
+  function(address) return (find_actors(address or "*")) end)
 
 local not_found = 7  -- dunlin::ec
 
 --- Gives the answers by the names of their actors, or nil if the pattern covers none. An actor may end meanwhile.
 local function ask_each(pattern, message, fields)
   local answers
-  for _, actor in ipairs(find_actors(pattern)) do
+  local found, has_answered = find_actors(pattern)
+  if D.split(pattern) == "*" then tell_of_silent(has_answered) end
+  for _, actor in ipairs(found) do
     local node, name = D.split(actor.name)
     local answer, why, code = D.try_ask(node, name, message, fields)
     if not answer and code ~= not_found then D.fail("%s: %s", actor.name, why) end
@@ -152,12 +161,13 @@ D.ask = D.verb("ask(NAME [, MESSAGE [, FIELDS]])",
 
 local top_columns = D.columns("name", "cpu_percent", "waiting", "replies_awaited", "next")
 
-local function survey()
-  local states = {}
-  local why = ask_all({list = {with_status = true}}, function(node, answer)
+local function survey(tells)
+  local states, has_answered = {}, {}
+  ask_all({list = {with_status = true}}, function(node, answer)
+    has_answered[node] = true
     for _, one in ipairs(answer.actors) do states[node .. "/" .. one.name] = one.state or false end
   end)
-  if why then D.tell("a node is left out: %s", why) end
+  if tells then tell_of_silent(has_answered) end
   return states
 end
 
@@ -166,7 +176,7 @@ D.verb("top([COUNT [, TIME]])", "Lists the busiest actors of all nodes: first th
   if math.type(count or 15) ~= "integer" or (count or 15) < 1 then D.fail("the count of actors is a whole number from 1") end
   local before, began = survey(), core.now()
   D.sleep(time or 1)
-  local after, rows, weights = survey(), {}, {}
+  local after, rows, weights = survey(true), {}, {}
   local span = math.max(core.now() - began, 1e-3)
   for name, state in D.pairs(after) do
     local row = {name = name, next = "STUCK"}

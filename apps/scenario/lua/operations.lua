@@ -101,7 +101,7 @@ D.verb("split(PARTITION or PATH [, REGION])", 'Splits a partition in the middle,
     else
       fields.partition, region = D.check(where, "number", "a partition"), D.region(region)
     end
-    carry_out("split " .. where, region, fields)
+    carry_out("split " .. D.shown {where}, region, fields)
     return D.map(region).last_partition
   end)
 

@@ -126,7 +126,8 @@ void reshaper::add(bool as_successor) {
     const auto drawn = random_() % roles.size();
     awaited_ = fmt::format("m{}", ++newcomers_);
     awaited_text_ = fmt::format(
-        "\n[[node]]\nname = \"m{0}\"\nroles = [{1}]\nrack = \"r{2}\"\ncontrol = "
+        "\n[[node]]\nname = \"m{0}\"\nroles = [{1}]\nrack = \"r{2}\"\nlabels = [\"any\"]\ncontrol "
+        "= "
         "\"127.0.0.1:6{0}01\"\n"
         "bulk = \"127.0.0.1:6{0}02\"\nadmin = \"127.0.0.1:6{0}03\"\n",
         newcomers_, roles.at(drawn == 1 && !has_queues ? 0 : drawn), random_() % 4);

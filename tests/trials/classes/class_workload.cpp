@@ -15,8 +15,11 @@ class_workload::class_workload(virtual_cluster& cluster)
   constexpr std::array codes{"data: 2 parity: 1", "data: 2 parity: 2", "data: 3 parity: 2"};
   const auto fitting =
       std::min(codes.size(), cluster.topology().nodes_with(topology::role::storage).size() - 2);
+  // All nodes have the label, so a pin splits partitions, but forbids no change of nodes.
+  const auto pins = cluster.shape().reshaped && cluster.seed() % 2 == 0;
   additions_ = {adding_class("coded", codes.at(std::min(random_() % 4, fitting - 1))),
-                adding_store("far"), adding_class("thrice", "copies: 3")};
+                adding_store("far"),
+                adding_class("thrice", pins ? "copies: 3 labels: 'any'" : "copies: 3")};
 }
 
 classes::ClassOrder class_workload::any_move(const std::string& bucket) {
@@ -79,8 +82,12 @@ std::vector<std::string> class_workload::finish() {
 
     order.mutable_policy()->set_metadata_copies(0);
     if (!order_class(cluster_, order).refusal().empty()) continue;
-    for (const auto end = cluster_.time().now() + 120s; bytes_to_recode(cluster_, bucket) > 0;
-         cluster_.time().run_for(1s))
+    const auto is_moving = [&] {
+      return bytes_to_recode(cluster_, bucket) > 0 ||
+             order_class(cluster_, class_order(classes::ClassOrder::SHOW, bucket)).pinning() ==
+                 classes::ClassReport::MOVING;
+    };
+    for (const auto end = cluster_.time().now() + 120s; is_moving(); cluster_.time().run_for(1s))
       if (cluster_.time().now() >= end) return {fmt::format("{} does not reach its class", bucket)};
   }
   return mistakes_;
