@@ -51,7 +51,8 @@ bool is_nullable(const FieldDescriptor& field) {
   return field.options().GetExtension(admin_api::nullable) || field.message_type() != nullptr ||
          (field.has_presence() &&
           (type == "BucketOrder" || type == "ProtectionPolicy" || type == "Promise" ||
-           type == "TenantOrder" || field.containing_type() == v1::Quota::Limits::descriptor()));
+           type == "CacheStatus" || type == "TenantOrder" ||
+           field.containing_type() == v1::Quota::Limits::descriptor()));
 }
 
 json::value member_of(const Message& from, const FieldDescriptor& field);

@@ -40,7 +40,8 @@ class Pinning(unittest.TestCase):
             s3.put_object(Bucket=bucket, Key=key, Body=body)
             s3.put_object(Bucket="loose", Key=key.replace("private", "public"), Body=body.replace(b"private", b"public"))
         self.cluster.wait_verdict("ok")
-        self.assertLessEqual(sum(any(one.get("partition", 0) == 0 for one in self.cluster.ask_admin(node)["replicas"]) for node in OUTSIDE), 1)
+        replicas_outside = [one["id"] for node in OUTSIDE for one in self.cluster.ask_admin(node)["partitions"]]
+        self.assertLessEqual(replicas_outside.count(0), 1, "the root partition has its majority in the other zone")
 
         for node in OUTSIDE:
             self.cluster.kill(node)

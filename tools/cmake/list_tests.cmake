@@ -1,5 +1,8 @@
 # CTest reads this file. gtest_discover_tests cannot start one process for a whole suite.
 
+# Long simulations of figures, sizes and hours, which only tools/test --all runs.
+set(extended_entries "Fleet|GridFigures|RepairRate|Sizes\\..*|Trial\\.Watching.*|Healing\\.AClusterThatAnEarly.*|SharedRecoding\\.ThreeNodesAre.*")
+
 # list_tests(NAME PROGRAM SUITES|CASES): adds the entries NAME.Suite or NAME.Suite.Case, with the label NAME.
 function(list_tests name program entries)
   execute_process(COMMAND ${program} --gtest_list_tests OUTPUT_VARIABLE text RESULT_VARIABLE code)
@@ -22,7 +25,11 @@ function(list_tests name program entries)
     if(filter)
       string(REPLACE ".*" "" entry ${name}.${filter})
       add_test(${entry} ${program} --gtest_filter=${filter} --gtest_brief=1)
-      set_tests_properties(${entry} PROPERTIES LABELS ${name} PROCESSORS 2)
+      set(labels ${name})
+      if(entry MATCHES "^${name}\\.(${extended_entries})$")
+        list(APPEND labels slow extended)
+      endif()
+      set_tests_properties(${entry} PROPERTIES LABELS "${labels}" PROCESSORS 2)
     endif()
   endforeach()
 endfunction()

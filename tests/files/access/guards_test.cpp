@@ -243,7 +243,7 @@ TEST_F(NfsGuards, MinorZeroKeepsTheClientAndTheOpensOfAKerberosUser) {
   nfs::request identify, confirmation, closing = nfs::on(file);
   identify.add(op::setclientid).u64(2).opaque("desk").u32(0).opaque("tcp").opaque("").u32(0);
   confirmation.add(op::setclientid_confirm).u64(42).u64(~42ULL);
-  closing.add(op::close).u32(0).u32(0).u32(42).u64(opened.state().number());
+  closing.add(op::close).u32(0).u32(1).u32(42).u64(opened.state().number());
   EXPECT_EQ(outcome(twin.call_without_session(identify)), ERR_CLID_INUSE);
   EXPECT_EQ(outcome(twin.call_without_session(confirmation)), ERR_CLID_INUSE);
   EXPECT_EQ(outcome(twin.call_without_session(closing)), ERR_ACCESS);

@@ -1,4 +1,5 @@
 #!/bin/sh
+# shellcheck disable=SC2016 # The scripts in single quotes run in other shells.
 # Runs as root with an id mapper, in a bucket that is mounted with sec=krb5p. It prints "name: result" for each check,
 # and goes on after a failure. The guest gives alice, bob and team other ids than the server does.
 check() { name=$1 && shift && echo "$name: $("$@" 2>&1 | tr '\n' ' ')"; }

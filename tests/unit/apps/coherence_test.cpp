@@ -16,7 +16,8 @@ static constexpr auto coherence_example =
     R"("subscribers":[{"service":1,"subscribed":["n1","n2"],"figures":{"batches_total":9}}],)"
     R"("caches":[{"service":1,"type":"bucket","mode":"bounded","figures":{)"
     R"("deaths_total":{"expiry":1,"gap":2},"hits_total":150,"lookups_total":200,)"
-    R"("samples_total":60,"stale_total":2,"staleness_max_ms":1000,"staleness_p99_us":41500}}],)"
+    R"("samples_total":60,"stale_total":2,"staleness_max_ms":1000,"staleness_p99_us":41500},)"
+    R"("proof_age_ms":null}],)"
     R"("announcer":{"announced_total":30,"outbox_rows":{"0":2,"1":3}}})";
 
 static admin_api::CoherenceStatus example() {
