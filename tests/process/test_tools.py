@@ -87,7 +87,7 @@ class Tools(unittest.TestCase):
         commit("old.cpp", "bool same(int x) { return x == x; }\n", 1)
         commit("inner.hpp", "using number = double;\n", 2)
         commit("outer.hpp", '#include "inner.hpp"\n', 3)
-        commit("new.cpp", '#include "outer.hpp"\ndouble half(number x) { return x / 2; }\n', 16)
+        commit("new.cpp", '#include "outer.hpp"\ndouble half(number x) { return x / 2; }\n', 19)
         commit("README", "", 20)
         self.assertIn("1 files, of which 0 had passed before: nothing found", lint())
         self.assertIn("1 files, of which 1 had passed before", lint())

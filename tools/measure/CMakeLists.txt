@@ -5,7 +5,7 @@ foreach(folder balance_trace bench fanout replay scale soak)
 endforeach()
 
 # No test runs these. tools/bench builds the ones that it needs, and tools/package --release all of them.
-set(benchmarks dunlin-balance dunlin-fanout dunlin-kv dunlin-library dunlin-nfs dunlin-readers dunlin-replay dunlin-scale)
+set(benchmarks dunlin-balance dunlin-fanout dunlin-kv dunlin-library dunlin-readers dunlin-replay dunlin-scale)
 set_target_properties(${benchmarks} PROPERTIES EXCLUDE_FROM_ALL ON)
 add_custom_target(benchmarks)
 add_dependencies(benchmarks ${benchmarks})
