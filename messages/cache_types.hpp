@@ -5,7 +5,8 @@
 /// The key of an announced change is the key under which caches hold the item, so a record that is
 /// part of several items announces each of them:
 ///
-///   object       bucket id (16 bytes), then the object's key; in its bucket's partition
+///   object       bucket id (16 bytes), then the object's key; in its bucket's partition. Any
+///                partition of a watched file bucket announces its paths too (docs/decisions/0090)
 ///   bucket       name of the bucket; root partition
 ///   user         access key. An item is the key *and* its user, so a command that changes a user
 ///                gives each of the user's access keys a new tick and announces it (root partition)
@@ -35,6 +36,9 @@ inline constexpr std::string_view cluster_map_key = "cluster_map";
 
 /// Not a cached type: the outbox row that stands for rows that were dropped.
 inline constexpr std::string_view dropped_rows = "partition";
+
+/// An object's item that ends with this byte stands for all keys that begin like it.
+inline constexpr char all_below = '\xff';
 
 /// Returns whether every change is announced, so that news can prove an entry to be current.
 constexpr bool is_announced(std::string_view type) { return type != file; }

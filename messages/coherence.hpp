@@ -2,7 +2,7 @@
 /// to it inside one node (X2, docs/decisions/0013).
 #pragma once
 
-#include "messages/vocabulary.hpp"
+#include "messages/cached_record.hpp"
 
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
@@ -23,6 +23,12 @@ struct cache_sample {
   std::uint64_t tick = 0;
   std::chrono::microseconds served_at{};  ///< of the actors' clock: when it was decided
   std::chrono::milliseconds bound{};      ///< how stale it may have been then
+};
+
+/// An answer that a node gave under a lease. Its bound is zero.
+struct lease_sample {
+  std::uint64_t service = 0;
+  leased_item served;
 };
 
 /// What was found about one of them, for who watches the sampler; how stale it was when it was
@@ -56,11 +62,12 @@ struct staleness_report {
 /// COHERENCE SAMPLER: acts as one more cache: asks the leader of each sample how long ago what was
 /// served had been overtaken. One a node.
 using coherence_sampler_actor =
-    caf::typed_actor<caf::reacts_to<cache_sample>,
+    caf::typed_actor<caf::reacts_to<cache_sample>, caf::reacts_to<lease_sample>,
                      caf::replies_to<get_staleness>::with<staleness_report>>;
 
 }  // namespace dunlin
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_sample)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::lease_sample)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::get_staleness)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::staleness_report)

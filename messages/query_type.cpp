@@ -4,6 +4,7 @@ namespace dunlin {
 
 std::string_view type_of(const v1::PartitionQuery& query) {
   using q = v1::PartitionQuery;
+  if (query.is_sample()) return {};
   switch (query.body_case()) {
     case q::kGetObject: return "object";
     case q::kListObjects: return "object_listing";

@@ -3,6 +3,7 @@
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <utility>
 
@@ -68,6 +69,48 @@ void take(self_pointer self, const cache_sample& sample) {
       [self, id = *request](const caf::error&) { self->state.core->on_failed(id); });
 }
 
+void conclude(self_pointer self, core::request_id request, const lease_sample& sample,
+              bool is_stale) {
+  self->state.core->on_compared(request, is_stale);
+  if (!is_stale) return;
+  log::error("coherence.bound_exceeded", {{"type", sample.served.type},
+                                          {"service", sample.service},
+                                          {"partition", sample.served.answer.partition},
+                                          {"tick", sample.served.answer.tick},
+                                          {"bound_us", 0}});
+}
+
+/// The leader has shown another value, so a read that begins now must not get this one.
+void try_lease(self_pointer self, core::request_id request, const lease_sample& sample) {
+  DUNLIN_REACHED("coherence.leased_item_changed");
+  const auto& lease = sample.served.answer.lease;
+  if (lease->holds()) return conclude(self, request, sample, true);
+  if (lease->is_recalled()) return conclude(self, request, sample, false);
+  const auto& options = self->state.options;
+  ask(
+      self, options.lease_holder, options.ask_timeout, check_leases{{lease}},
+      [=](const leases_checked& reply) { conclude(self, request, sample, reply.are_current); },
+      [=](const caf::error&) { self->state.core->on_failed(request); });
+}
+
+void take(self_pointer self, const lease_sample& sample) {
+  const auto& options = self->state.options;
+  const auto request =
+      self->state.core->on_sample(now(self), {{std::string(sample.served.type), sample.service}});
+  if (!request) return;
+  auto query = options.query_for(sample.served);
+  query.mutable_query()->set_is_sample(true);
+  query.set_timeout_ms(static_cast<std::uint32_t>(options.ask_timeout.count()));
+  ask(
+      self, options.router, options.ask_timeout + grace, std::move(query),
+      [self, id = *request, sample](const v1::QueryReply& reply) {
+        const auto is_unchanged = self->state.options.is_unchanged(sample.served, reply);
+        if (!is_unchanged) return self->state.core->on_failed(id);
+        *is_unchanged ? conclude(self, id, sample, false) : try_lease(self, id, sample);
+      },
+      [self, id = *request](const caf::error&) { self->state.core->on_failed(id); });
+}
+
 staleness_report report(const sampler_core& core) {
   staleness_report made;
   for (const auto& [where, from] : core.figures()) {
@@ -96,6 +139,7 @@ coherence_sampler_actor::behavior_type coherence_sampler(self_pointer self,
   self->state.options = std::move(options);
   return {
       [self](const cache_sample& sample) { take(self, sample); },
+      [self](const lease_sample& sample) { take(self, sample); },
       [self](const get_staleness&) { return report(*self->state.core); },
   };
 }

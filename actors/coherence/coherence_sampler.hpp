@@ -4,6 +4,7 @@
 
 #include "actors/coherence/sampler_core.hpp"
 #include "messages/coherence.hpp"
+#include "messages/lease_holder.hpp"
 #include "messages/partition.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -11,6 +12,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 
 namespace dunlin {
 
@@ -20,6 +22,12 @@ struct coherence_sampler_options {
   std::chrono::milliseconds ask_timeout{2'000};
   /// Hears of each that was judged; for simulation. Empty: nobody.
   std::function<void(const sample_judged&)> watch;
+
+  // These are for leased items.
+  lease_check_actor lease_holder;
+  std::function<v1::RoutedQuery(const leased_item&)> query_for;
+  /// Returns whether the reply has the item's value, or nothing if it has none.
+  std::function<std::optional<bool>(const leased_item&, const v1::QueryReply&)> is_unchanged;
 };
 
 struct coherence_sampler_state {

@@ -27,6 +27,15 @@ void sampler_core::on_failed(request_id request) {
   if (!found.empty()) ++figures_[found.mapped().what.where].unanswered;
 }
 
+void sampler_core::on_compared(request_id request, bool is_stale) {
+  const auto found = open_.extract(request);
+  if (found.empty()) return;
+  auto& figures = figures_[found.mapped().what.where];
+  ++figures.samples;
+  figures.stale += is_stale ? 1 : 0;
+  figures.violations += is_stale ? 1 : 0;
+}
+
 std::optional<sampler_core::judgement> sampler_core::on_answer(time now, request_id request,
                                                                const change_age& said) {
   auto found = open_.extract(request);

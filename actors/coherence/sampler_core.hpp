@@ -10,6 +10,9 @@
 /// upper <= 0: it was the newest. lower > 0: stale. Else it cannot be told, and is counted apart.
 /// Only a lower end beyond the bound is a violation: a mistake in Dunlin, or clocks that run at
 /// different rates. What the leader has forgotten, or never saw, is no sample.
+///
+/// An item under a lease needs no time. If the leader shows another value, and the lease still
+/// holds after that, a reader could go back in time.
 #pragma once
 
 #include "actors/coherence/staleness_figures.hpp"
@@ -64,6 +67,8 @@ public:
   std::optional<request_id> on_sample(time now, sample what);
   /// None: it is no sample.
   std::optional<judgement> on_answer(time now, request_id request, const change_age& said);
+  /// Concludes the sample of a leased item instead.
+  void on_compared(request_id request, bool is_stale);
   void on_failed(request_id request);
 
   const std::map<place, staleness_figures>& figures() const { return figures_; }

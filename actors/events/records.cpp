@@ -110,7 +110,8 @@ json::object update_of(const std::string& type, const v1::CacheUpdate& update,
   json::object made{{"tick", update.tick()}};
   const auto id_bytes = type == cached::object ? bucket_id_bytes : 0;
   const auto bucket = names.find(update.key().substr(0, id_bytes));
-  if (update.whole() || (id_bytes > 0 && bucket == names.end())) {
+  if (update.whole() ||
+      (id_bytes > 0 && (bucket == names.end() || update.key().ends_with(cached::all_below)))) {
     made["whole"] = true;
     return made;
   }

@@ -15,6 +15,8 @@ static constexpr std::chrono::hours courtesy_for_removed_files{1};
 static constexpr std::size_t spared_clients_max = 4096;
 /// The other work of a round waits while a renamed directory gets so many calls.
 static constexpr int move_reports_max = 8;
+/// Announcing its paths slows a bucket down. A watch that still runs then starts it again.
+static constexpr std::chrono::milliseconds watched_life = std::chrono::hours(24);
 
 static task<void> finish_chores(cluster_client& cluster, const v1::BucketRecord& bucket) {
   for (survey_pages pages{cluster, bucket.id(), Survey::CHORES}; pages.has_more;) {
@@ -70,6 +72,21 @@ static task<void> return_loans(cluster_client& cluster, const std::string& bucke
         all.size(), [&](std::size_t index) { return all[index].run(cluster, bucket_id); });
     co_await repaying;
   }
+}
+
+static task<void> end_old_announcements(cluster_client& cluster, const std::string& bucket_id) {
+  v1::PartitionQuery query;
+  query.mutable_get_bucket_rules()->set_bucket_id(bucket_id);
+  auto asking = answered(cluster.ask(cluster_io::to_bucket(bucket_id), query));
+  const auto found = co_await asking;
+  if (!found.rules().has_watched_ms() ||
+      std::abs(found.leader_time_ms() - found.rules().watched_ms()) < watched_life.count())
+    co_return;
+  v1::Command command;
+  command.mutable_set_bucket_rules()->set_bucket_id(bucket_id);
+  command.mutable_set_bucket_rules()->mutable_rules()->set_watched_ms(0);
+  auto ending = answered(cluster.execute(cluster_io::to_bucket(bucket_id), command));
+  co_await ending;
 }
 
 janitor::janitor(time interval, metrics& counts, lease_options options)
@@ -207,6 +224,7 @@ task<void> janitor::clean_bucket(cluster_client& cluster, const v1::BucketRecord
     co_await finish_chores(cluster, bucket);
     co_await return_loans(cluster, bucket.id());
     co_await sort_directories(cluster, bucket.id());
+    co_await end_old_announcements(cluster, bucket.id());
     run.add(1);
   } catch (const jobs::failure& met) {
     // A large removal takes several rounds, and a bucket that is being deleted may be sealed.

@@ -148,6 +148,16 @@ core::answer read_file(const v1::QueryReply& reply) {
   return core::found{reply.partition(), reply.tick(), reply.tick(), {value, said->SpaceUsedLong()}};
 }
 
+/// Leaves out the state of the partition, which changes without the rows.
+std::string rows_in(const void* reply) {
+  auto copy =
+      static_cast<const files::Reply&>(*static_cast<const google::protobuf::Message*>(reply));
+  copy.clear_piece();
+  copy.clear_members();
+  if (copy.has_map()) copy.mutable_map()->clear_tick();
+  return copy.SerializeAsString();
+}
+
 // ---- cluster map: one item ----
 
 v1::RoutedQuery ask_cluster_map(const std::string&, std::uint64_t) {
@@ -186,6 +196,26 @@ const cached_type* find_cached_type(std::string_view name) {
   const auto found = std::find_if(types.begin(), types.end(),
                                   [&](const cached_type& one) { return one.name == name; });
   return found == types.end() ? nullptr : &*found;
+}
+
+v1::RoutedQuery query_for(const leased_item& served) {
+  const auto& answer = served.answer;
+  const auto has_value = answer.record || answer.reply;
+  return find_cached_type(served.type)->ask(served.key, has_value ? answer.tick : 0);
+}
+
+std::optional<bool> is_unchanged(const leased_item& served, const v1::QueryReply& reply) {
+  const auto& answer = served.answer;
+  const auto read = find_cached_type(served.type)->read(reply);
+  if (std::holds_alternative<ec>(read)) return std::nullopt;
+  if (std::holds_alternative<core::unchanged>(read)) return true;
+  const auto* now = std::get_if<core::found>(&read);
+  // The absent item of a file stands for an error, which may be that of a passing transaction.
+  if (served.type == cached::file)
+    return now != nullptr && answer.reply
+               ? std::optional(rows_in(now->value.data.get()) == rows_in(answer.reply.get()))
+               : std::nullopt;
+  return now != nullptr ? answer.record && now->tick == answer.tick : !answer.record;
 }
 
 cached_value to_value(cached_record record) {

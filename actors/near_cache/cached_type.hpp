@@ -7,6 +7,7 @@
 #include "messages/dunlin/v1/partition.pb.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,11 @@ struct cached_type {
 
 /// Null: near caches do not know the type.
 const cached_type* find_cached_type(std::string_view name);
+
+/// Returns the linearizable read of an object or a file that was served under a lease.
+v1::RoutedQuery query_for(const leased_item& served);
+/// Returns whether the reply to that query has the served value, or nothing if it has none.
+std::optional<bool> is_unchanged(const leased_item& served, const v1::QueryReply& reply);
 
 cached_value to_value(cached_record record);
 cached_record to_record(const cached_value& value);

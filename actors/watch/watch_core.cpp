@@ -1,10 +1,17 @@
 #include "actors/watch/watch_core.hpp"
 
+#include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 
 namespace dunlin::watching {
+
+/// Returns whether the item stands for many keys, of which some may have the prefix.
+static bool covers_prefix(std::string_view item, std::string_view prefix) {
+  return item.ends_with(cached::all_below) &&
+         (item.starts_with(prefix) || prefix.starts_with(item.substr(0, item.size() - 1)));
+}
 
 watch_core::answers watch_core::on_wish(time now, wish what) {
   const auto id = what.id;
@@ -30,7 +37,7 @@ watch_core::answers watch_core::on_wish(time now, wish what) {
 void watch_core::catch_up(waiter& one) const {
   const auto prefix = one.asked.bucket_id + one.asked.prefix;
   const auto visit = [&](const std::string& item) {
-    if (item.starts_with(prefix)) name(one, item);
+    if (item.starts_with(prefix) || covers_prefix(item, prefix)) name(one, item);
   };
   for (const auto& [partition, tick] : one.asked.after) {
     const auto known = partitions_.find(partition);
@@ -42,6 +49,7 @@ void watch_core::catch_up(waiter& one) const {
 
 void watch_core::name(waiter& to, const std::string& item) const {
   constexpr std::size_t overhead = 16;
+  if (item.ends_with(cached::all_below)) to.must_reset = true;
   if (to.must_reset) return;
   const auto [key, is_new] = to.changed.insert(item.substr(to.asked.bucket_id.size()));
   if (is_new) to.bytes += key->size() + overhead;
@@ -106,6 +114,18 @@ std::optional<time> watch_core::next_wake() const {
 void watch_core::name_to_waiters(partition_id partition, const change& what,
                                  std::set<std::uint64_t>& woken) {
   const std::string_view item = what.item;
+  const auto name_to = [&](const std::set<std::uint64_t>& ids) {
+    for (const auto id : ids) {
+      auto& one = waiters_.at(id);
+      const auto position = one.asked.after.find(partition);
+      if (position == one.asked.after.end() || what.tick <= position->second) continue;
+      name(one, what.item);
+      woken.insert(id);
+    }
+  };
+  for (auto below = by_prefix_.lower_bound(item.substr(0, item.size() - 1));
+       below != by_prefix_.end() && covers_prefix(item, below->first); ++below)
+    name_to(below->second);
   for (auto group = by_prefix_.upper_bound(item); group != by_prefix_.begin();) {
     --group;
     if (!item.starts_with(group->first)) {
@@ -113,13 +133,7 @@ void watch_core::name_to_waiters(partition_id partition, const change& what,
       group = by_prefix_.upper_bound(item.substr(0, static_cast<std::size_t>(common)));
       continue;
     }
-    for (const auto id : group->second) {
-      auto& one = waiters_.at(id);
-      const auto position = one.asked.after.find(partition);
-      if (position == one.asked.after.end() || what.tick <= position->second) continue;
-      name(one, what.item);
-      woken.insert(id);
-    }
+    name_to(group->second);
   }
 }
 

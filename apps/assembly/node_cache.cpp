@@ -165,13 +165,16 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
 }
 
 /// Where nobody tells of changes nothing is promised that could be measured.
-coherence_sampler_actor start_sampler(const node_context& of,
-                                      const partition_router_actor& router) {
+coherence_sampler_actor start_sampler(const node_context& of, const partition_router_actor& router,
+                                      const lease_check_actor& lease_holder) {
   const auto a_second = of.cluster.options.cache_samples_a_second;
   if (a_second == 0 || of.cluster.nodes_with(role::queue).empty()) return {};
   coherence_sampler_options options;
   options.router = router;
   options.limits.a_second = a_second;
+  options.lease_holder = lease_holder;
+  options.query_for = query_for;
+  options.is_unchanged = is_unchanged;
   if (of.options.watch_caches)
     options.watch = [watch = of.options.watch_caches](const sample_judged& what) {
       watch(what.sample.service, what.sample.type, what);
@@ -264,15 +267,6 @@ static void start_leases(const node_state& node, cache_part& made) {
   name.set_life(of.ports.random->next());
   made.leases = std::make_shared<cluster_io::lease_board>(
       std::move(name), [clock = of.ports.clock] { return clock->since_boot().value(); });
-  const auto service = of.cluster.options.caches_shared ? services::all : services::s3;
-  for (const auto type : {cached::object, cached::file}) {
-    cluster_io::lease_board::watcher on_hit;
-    if (const auto& watch = of.options.watch_caches)
-      on_hit = [watch, service, type](std::string_view key, const cache_answer& answer) {
-        watch(service, std::string(type), cache_served{std::string(key), answer, answer.age});
-      };
-    made.leases->add_type(type, std::move(on_hit));
-  }
   const auto holder = spawn_lease_holder(
       of.system,
       {.board = made.leases,
@@ -290,6 +284,30 @@ static void start_leases(const node_state& node, cache_part& made) {
   made.lease_holder = holder;
 }
 
+/// One cache that is much asked must not take all of the node's samples.
+static std::uint32_t samples_of_a_cache(const node_context& of) {
+  return (of.cluster.options.cache_samples_a_second + 3) / 4;
+}
+
+/// Any thread calls the result, so it tells the sampler of one hit in each interval.
+static cluster_io::lease_board::watcher lease_watcher(const node_context& of,
+                                                      const cache_part& made,
+                                                      std::string_view type) {
+  using time = cluster_io::lease_board::time;
+  return [type, service = of.cluster.options.caches_shared ? services::all : services::s3,
+          watch = of.options.watch_caches, sampler = made.sampler, board = made.leases.get(),
+          interval = time(std::chrono::seconds(1)) / std::max(samples_of_a_cache(of), 1U),
+          due = std::make_shared<std::atomic<time>>()](std::string_view key,
+                                                       const cache_answer& answer) {
+    if (watch)
+      watch(service, std::string(type), cache_served{std::string(key), answer, answer.age});
+    auto next = due->load(std::memory_order_relaxed);
+    if (const auto now = board->now();
+        sampler && now >= next && due->compare_exchange_strong(next, now + interval))
+      caf::anon_send(sampler, lease_sample{service, {type, std::string(key), answer}});
+  };
+}
+
 static near_caches start_caches(const node_context& of, const partition_router_actor& router,
                                 const cache_part& shared, std::uint64_t service,
                                 const std::set<std::string, std::less<>>& types) {
@@ -302,8 +320,7 @@ static near_caches start_caches(const node_context& of, const partition_router_a
     options.router = router;
     if (cached::is_announced(type)) options.sampler = shared.sampler;
     if (type == cached::object || type == cached::file) options.leases = shared.leases;
-    // So that one that is much asked does not take all of the node's samples.
-    options.samples_a_second = (of.cluster.options.cache_samples_a_second + 3) / 4;
+    options.samples_a_second = samples_of_a_cache(of);
     // Those who measure want each change once.
     if (of.options.heard && (service == services::s3 || service == services::all))
       options.heard = [heard = of.options.heard, type](const std::string& key, std::uint64_t tick) {
@@ -323,8 +340,10 @@ static cache_part start_caches(const node_state& node) {
   const partition_router_actor router = node.router;
   cache_part made;
   const auto wanted = services_of(of.cluster, of.self);
-  if (!wanted.empty()) made.sampler = start_sampler(of, router);
   start_leases(node, made);
+  if (!wanted.empty()) made.sampler = start_sampler(of, router, made.lease_holder);
+  for (const auto type : {cached::object, cached::file})
+    if (made.leases) made.leases->add_type(type, lease_watcher(of, made, type));
   for (const auto& [service, types] : wanted)
     made.services.emplace(service, start_caches(of, router, made, service, types));
   if (made.services.empty() || of.cluster.nodes_with(role::queue).empty()) return made;

@@ -5,6 +5,7 @@
 #include "messages/account.hpp"
 #include "messages/audit/protocol.hpp"
 #include "messages/bucket_settings.hpp"
+#include "messages/classes/pins.hpp"
 #include "messages/tenants/file_limits.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/files/export_limits.hpp"
@@ -100,6 +101,21 @@ static void keep_pinned(restore_run& run, const v1::SavedBucket& saved, const v1
   replace_settings(record, change);
 }
 
+/// No row of a bucket whose class has labels may reach another node, so its partition comes first.
+static void place_partition(restore_run& run, const v1::ClusterMap& map,
+                            const v1::BucketRecord& record) {
+  classes::ClassOrder order;
+  order.set_action(classes::ClassOrder::PREPARE);
+  order.set_bucket(record.name());
+  order.set_bucket_id(record.id());
+  *order.mutable_policy() = classes::policy_of(record);
+  if (!run.source.order_class || classes::wanted_pin(map, record.id(), order.policy()).empty() ||
+      bucket_now(run.in, record.name()))
+    return;
+  if (const auto why = run.source.order_class(order).refusal(); !why.empty())
+    throw std::runtime_error{fmt::format("{} cannot be pinned: {}", record.name(), why)};
+}
+
 /// A copy under another name must not delete its snapshots, or write to other buckets.
 static void hold_settings_of_copy(restore_run& run, v1::BucketRecord& copy) {
   v1::ChangeBucket change;
@@ -155,6 +171,7 @@ v1::BucketRecord make_bucket(restore_run& run, const v1::SavedBucket& bucket,
   const auto map = read_map(run.in);
   record.set_region(map.region());
   keep_pinned(run, bucket, map, record);
+  place_partition(run, map, record);
   drop_setting(record, v1::BucketSetting::LIFECYCLE);
   if (files::is_file_bucket(record)) {
     v1::ChangeBucket closing;

@@ -3,6 +3,7 @@
 #include "apps/dunlin/access_words.hpp"
 #include "apps/dunlin/bucket_contents.hpp"
 #include "apps/dunlin/bucket_view.hpp"
+#include "apps/dunlin/class_view.hpp"
 #include "apps/dunlin/customer_client.hpp"
 #include "apps/dunlin/follow.hpp"
 #include "apps/dunlin/load.hpp"
@@ -144,6 +145,16 @@ void show_buckets_as_json(const BucketReport& report, const bucket_sizes& known)
   std::cout << boost::json::serialize(all) << "\n";
 }
 
+void warn_of_half_pin(const order_client& client, const std::string& bucket) {
+  classes::ClassOrder order;
+  order.set_action(classes::ClassOrder::SHOW);
+  order.set_bucket(bucket);
+  if (const auto report =
+          client.send<classes::ClassReport>(order_call("/v1/classes", order), bucket_patience);
+      report.pinning() == classes::ClassReport::TOO_FEW_NODES)
+    complain("its pages are pinned to " + pinning_text(report));
+}
+
 int run_bucket(const bucket_words& words, order_client& client) {
   auto order = words.order();
   if (client.instead && words.partitions > 1)
@@ -163,6 +174,8 @@ int run_bucket(const bucket_words& words, order_client& client) {
   if (const auto why = spread_bucket({client}, words); !why.empty())
     return complain("the bucket exists, but in fewer partitions: " + why);
   if (words.partitions > 1) all.mutable_buckets(0)->set_partitions(words.partitions);
+  if (order.action() == BucketOrder::CREATE && !words.class_name.empty() && !client.instead)
+    warn_of_half_pin(client, words.bucket);
   bucket_sizes known;
   // The list itself needs only the root partition, so scripts still get it if the sizes fail.
   if (order.action() == BucketOrder::LIST_ALL)

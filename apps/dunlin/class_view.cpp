@@ -40,15 +40,6 @@ std::string class_table(const ClassReport& report) {
   return text;
 }
 
-std::string pinning_text(const ClassReport& report) {
-  return fmt::format(
-      "{}{}", fmt::join(report.labels(), ", "),
-      report.pinning() == ClassReport::PINNED ? ", with the metadata"
-      : report.pinning() == ClassReport::MOVING
-          ? "; the metadata must still move"
-          : ", but NOT the metadata and small objects: too few database nodes have these labels");
-}
-
 std::string wishes_text(const ClassReport& report) {
   const auto& policy = report.policy();
   const auto metadata_tolerates = report.metadata_copies() / 2;
@@ -158,6 +149,15 @@ std::string class_report_text(const ClassReport& report) {
   for (const auto& line : report.has_audit() ? audit.examples() : report.changes())
     text += line + "\n";
   return text;
+}
+
+std::string pinning_text(const ClassReport& report) {
+  return fmt::format(
+      "{}{}", fmt::join(report.labels(), ", "),
+      report.pinning() == ClassReport::PINNED ? ", with the metadata"
+      : report.pinning() == ClassReport::MOVING
+          ? "; the metadata must still move"
+          : ", but NOT the metadata and small objects: too few database nodes have these labels");
 }
 
 }  // namespace dunlin::commands

@@ -83,10 +83,10 @@ std::string staleness_of(const std::vector<coherence_answer>& answers) {
     const auto get = [&](const char* name) { return sum_of(one.figures(), name); };
     if (get("samples_total") + get("samples_unanswered_total") == 0) return {};
     const auto exceeded = get("bound_exceeded_total");
-    return fmt::format(row, fmt::format("{} ms", get("staleness_max_ms")), get("samples_total"),
-                       get("stale_total"), get("stale_unsure_total"),
-                       show_us(get("staleness_p50_us")), show_us(get("staleness_p99_us")),
-                       show_us(get("staleness_max_us")),
+    const auto bound = one.mode() == "validated" ? 0 : get("staleness_max_ms");
+    return fmt::format(row, fmt::format("{} ms", bound), get("samples_total"), get("stale_total"),
+                       get("stale_unsure_total"), show_us(get("staleness_p50_us")),
+                       show_us(get("staleness_p99_us")), show_us(get("staleness_max_us")),
                        exceeded == 0 ? "0" : fmt::format("{}: SEE THE LOG", exceeded));
   });
 }

@@ -56,9 +56,10 @@ classes::ClassReport order_class(order_client client, classes::ClassOrder order)
     auto& sealed = *order.mutable_definition()->mutable_store()->mutable_sealed_secret();
     sealed = crypto::base64(sealed);
   }
+  order.set_bucket_id(crypto::base64(order.bucket_id()));
   client.prefer_access_nodes();
   return client.send<classes::ClassReport>(order_call("/v1/classes", order),
-                                           std::chrono::seconds(20));
+                                           std::chrono::seconds(60));
 }
 
 damage::DamageReport checked_losses(const order_client& client, const std::string& bucket) {

@@ -9,7 +9,7 @@ endforeach()
 configure_file(vocabulary.cpp.in vocabulary.cpp @ONLY)
 dunlin_library(scenario_vocabulary LEAN COLD GROUP scenario SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
 
-dunlin_library(scenario_history LEAN COLD SOURCES file_history.cpp file_order.cpp file_tree.cpp history.cpp nfs_record.cpp
+dunlin_library(scenario_history LEAN COLD SOURCES file_history.cpp file_order.cpp file_tree.cpp history.cpp listing_history.cpp lock_history.cpp nfs_record.cpp
   LINK dunlin::crypto dunlin::linearizable fmt::fmt)
 dunlin_library(scenario COLD GROUP scenario SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
     backup_primitives.cpp cache_primitives.cpp file_primitives.cpp operation_primitives.cpp service_primitives.cpp

@@ -84,6 +84,19 @@ int answered(lua_State* lua, backstage& of) {
   return 0;
 }
 
+/// Returns a number for the time at which a listing begins.
+int begin_listing(lua_State* lua, backstage& of) {
+  lua_pushinteger(lua, of.calls.in_order(of.world.now()).count());
+  return 1;
+}
+
+/// Takes a path, its keys, words, and that number.
+int listed(lua_State* lua, backstage& of) {
+  of.calls.listed(text_at(lua, 1), texts_at(lua, 2), text_at(lua, 3),
+                  history::time(luaL_checkinteger(lua, 4)), of.world.now());
+  return 0;
+}
+
 int leave_out(lua_State* lua, backstage& of) {
   of.calls.leave_out(text_at(lua, 1), text_at(lua, 2));
   return 0;
@@ -96,6 +109,7 @@ constexpr luaL_Reg of_clients[] = {
     {"close_session", bound<close_session>}, {"etag_of", bound<etag_of>},
     {"keep_body", bound<keep_body>},         {"leave_out", bound<leave_out>},
     {"open_session", bound<open_session>},   {"send", bound<send_request>},
+    {"begin_listing", bound<begin_listing>}, {"listed", bound<listed>},
     {"written_keys", bound<written_keys>},   {nullptr, nullptr},
 };
 

@@ -21,6 +21,7 @@ struct file_call {
     // These change contents.
     write,
     truncate,  ///< to `length`
+    punch,     ///< a hole
     // These change names.
     make_directory,
     create,
@@ -47,6 +48,7 @@ struct file_call {
   std::string_view bytes{};  ///< that it writes; the history owns them
   /// A conditional put names the MD5 that the file must have, or nothing if it must be absent.
   std::optional<std::optional<std::string>> expects{};
+  bool is_listed = false;  ///< this `get` is part of a listing, which shows no MD5
 
   outcome how = outcome::unknown;
   std::string found{};               ///< a handle, or the MD5 of what was read

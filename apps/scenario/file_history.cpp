@@ -52,7 +52,7 @@ void drop_disturbed_listings(file_calls& all) {
           one->called,
           std::max(one->answered, changes.empty() ? one->called : changes.back().second));
   std::erase_if(all, [&](const file_call* one) {
-    if (one->does != file_call::verb::list) return false;
+    if (one->does != file_call::verb::list && !one->is_listed) return false;
     const auto later = std::ranges::partition_point(
         changes, [&](const auto& change) { return change.first <= one->answered; });
     return later != changes.begin() && std::prev(later)->second >= one->called;

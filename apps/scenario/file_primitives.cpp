@@ -16,10 +16,13 @@ public:
   using on_answer =
       std::function<void(const std::string& status, const texts&, const std::string& id)>;
 
-  nfs_mount(worlds::world& world, const std::string& name, std::uint64_t boot)
+  nfs_mount(worlds::world& world, lock_history& locks, const std::string& name, std::uint64_t boot)
       : client([this](auto record, auto done) { send(std::move(record), std::move(done)); }, name,
                boot),
-        world_(world) {}
+        world_(world),
+        locks_(locks) {
+    client.minor = 2;
+  }
 
   /// Open calls are repeated on the new connection.
   void connect(const std::vector<topology::endpoint>& addresses) {
@@ -37,13 +40,18 @@ public:
     };
     const auto id = nfs::request_id(client.last_xid() + 1);
     world_.after(worlds::s3_session::answer_timeout, [once, id] { once("no answer", {}, id); });
-    running_.emplace_back(report(std::move(work), once, id)).start();
+    const auto until = world_.now() + world_.cluster().options.nfs.lease;
+    const auto noting = [this, once, until](const std::string& status, const auto&... rest) {
+      if (status == "OK") locks_.renewed(who.number, until, world_.now());
+      once(status, rest...);
+    };
+    running_.emplace_back(report(std::move(work), noting, id)).start();
   }
 
   void renew_regularly();
 
   nfs::client client;
-  std::string bucket, node;  ///< as the history names them
+  nfs_record::caller who;
 
 private:
   void send(std::string record, std::function<void(std::string)> done) {
@@ -68,6 +76,7 @@ private:
   }
 
   worlds::world& world_;
+  lock_history& locks_;
   worlds::rpc_sender sender_;
   std::map<std::string, std::function<void(std::string)>> open_;  // by record
   std::list<coro::task<void>> running_;
@@ -75,7 +84,7 @@ private:
 
 namespace {
 
-texts texts_of(const nfs::remote_file& file) { return {file.state + file.handle}; }
+texts texts_of(const nfs::remote_file& file) { return {file.state + file.handle, file.delegation}; }
 texts texts_of(std::string bytes) { return {std::move(bytes)}; }
 
 texts texts_of(const files::Inode& file) {
@@ -107,6 +116,14 @@ coro::task<texts> list_all(nfs::client& client, nfs::remote_file directory) {
   co_return names;
 }
 
+coro::task<texts> punch_hole(nfs::client& client, nfs::remote_file file, std::uint64_t offset,
+                             std::uint64_t length) {
+  auto request = nfs::on(file);
+  request.add(nfs::op::deallocate).fixed(file.state).u64(offset).u64(length);
+  co_await client.call(std::move(request));
+  co_return texts();
+}
+
 /// The first word names the function of the client, and the others are its arguments.
 coro::task<texts> call_named(nfs::client& client, const texts& words) {
   const auto file = [&](std::size_t at) {
@@ -134,6 +151,7 @@ coro::task<texts> call_named(nfs::client& client, const texts& words) {
   if (verb == "read") return as_texts(client.read(file(1), number(2), number(3)));
   if (verb == "write") return as_texts(client.write(file(1), number(2), words.at(3)));
   if (verb == "truncate") return as_texts(client.truncate(file(1), number(2)));
+  if (verb == "punch") return punch_hole(client, file(1), number(2), number(3));
   if (verb == "lock") return as_texts(client.lock(file(1), number(2), number(3)));
   if (verb == "unlock") return as_texts(client.unlock(file(1), number(2), number(3)));
   throw std::logic_error("an NFS client cannot " + verb);
@@ -152,20 +170,22 @@ std::vector<topology::endpoint> nfs_addresses(const backstage& of, const std::st
   return all;
 }
 
-/// Takes a number, a node, a boot count, a user id and a bucket. A known number keeps its session.
+/// Takes a number, a node, a boot count, a user id, a bucket, and whether it takes delegations. A
+/// known number keeps its session.
 int connect_nfs(lua_State* lua, backstage& of) {
   const auto number = luaL_checkinteger(lua, 1);
   const auto addresses = nfs_addresses(of, text_at(lua, 2));
   if (const auto known = of.mounts.find(number); known != of.mounts.end()) {
     known->second->connect(addresses);
-    known->second->node = text_at(lua, 2);
+    known->second->who.node = text_at(lua, 2);
     return 0;
   }
   const auto made = std::make_shared<nfs_mount>(
-      of.world, fmt::format("shell {:x}/{}", of.options.holder, number), luaL_checkinteger(lua, 3));
+      of.world, of.nfs_calls.locks, fmt::format("shell {:x}/{}", of.options.holder, number),
+      luaL_checkinteger(lua, 3));
   made->client.uid = made->client.gid = luaL_checkinteger(lua, 4);
-  made->node = text_at(lua, 2);
-  made->bucket = "/" + text_at(lua, 5) + "/";
+  made->client.takes_callbacks = lua_toboolean(lua, 6) != 0;
+  made->who = {number, "/" + text_at(lua, 5) + "/", text_at(lua, 2)};
   made->connect(addresses);
   made->renew_regularly();
   of.mounts[number] = made;
@@ -173,6 +193,7 @@ int connect_nfs(lua_State* lua, backstage& of) {
 }
 
 int drop_nfs(lua_State* lua, backstage& of) {
+  of.nfs_calls.locks.may_have_left(luaL_checkinteger(lua, 1));
   of.mounts.erase(luaL_checkinteger(lua, 1));
   return 0;
 }
@@ -188,14 +209,10 @@ int call_nfs(lua_State* lua, backstage& of) {
   auto& mount = mount_at(lua, of);
   const auto words = texts_at(lua, 2);
   auto work = call_named(mount.client, words);
-  auto* record = of.nfs_calls.called(mount.bucket, mount.node, words, of.world.now());
   mount.start(std::move(work),
-              [&of, record, is_mount = words.at(0) == "mount", bucket = mount.bucket,
+              [&of, record = of.nfs_calls.called(mount.who, words, of.world.now()),
                done = callback(lua, of)](const auto& status, const texts& values, const auto& id) {
-                if (record != nullptr)
-                  of.nfs_calls.answered(*record, status, values, of.world.now());
-                if (is_mount && status == "OK")
-                  of.nfs_calls.mounted(bucket, values.at(0), of.world.now());
+                record(status, values, of.world.now());
                 done(status, values, id);
               });
   return 0;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <limits>
+#include <ranges>
 
 namespace dunlin::scenario {
 
@@ -18,8 +19,6 @@ constexpr std::uint64_t top_directory = 0;
 constexpr std::uint64_t ids_of_a_call = 2048;
 /// No client of a scenario can read more in one request.
 constexpr std::uint64_t compared_bytes_max = 256U << 20U;
-/// A rename without an answer is also tried where it would close a loop of directories.
-constexpr int hollow_depth_max = 64;
 
 bool is_file_id(std::uint64_t id) { return (id & 1U) != 0; }
 
@@ -78,12 +77,24 @@ std::optional<file_tree::id> file_tree::entry_or_implied(id directory, std::stri
   return found || !implied_.contains(name) ? found : imply(directory, name);
 }
 
-bool file_tree::is_hollow(id directory, int depth) const {
-  if (!cells_.contains({part::implied, directory, 0, {}})) return false;
-  const auto end = cells_.lower_bound({part::entry, directory, 1, {}});
-  return depth == hollow_depth_max ||
-         std::all_of(cells_.lower_bound({part::entry, directory, 0, {}}), end,
-                     [&](const auto& child) { return is_hollow(child.second.number, depth + 1); });
+auto file_tree::children_of(id directory) const {
+  return std::ranges::subrange(cells_.lower_bound({part::entry, directory, 0, {}}),
+                               cells_.lower_bound({part::entry, directory, 1, {}})) |
+         std::views::values | std::views::transform(&cell::number);
+}
+
+bool file_tree::may_be_empty(id directory) const {
+  return std::ranges::all_of(children_of(directory), [this](id one) { return is_hollow(one); });
+}
+
+bool file_tree::is_hollow(id directory) const {
+  return cells_.contains({part::implied, directory, 0, {}}) && may_be_empty(directory);
+}
+
+bool file_tree::is_within(id inner, id outer) const {
+  return inner == outer ||
+         (!is_file_id(outer) &&
+          std::ranges::any_of(children_of(outer), [&](id one) { return is_within(inner, one); }));
 }
 
 bool file_tree::may_be_absent(id directory, std::string_view name) const {
@@ -169,6 +180,8 @@ bool file_tree::apply_to_file(const file_call& call, id file) {
   if (call.does == file_verb::read) return md5_of(file, call.offset, call.length) == call.found;
   if (call.does == file_verb::write) {
     write(file, call.offset, call.bytes);
+  } else if (call.does == file_verb::punch) {
+    if (call.length > 0) clear_range(file, call.offset, call.offset + call.length);
   } else {
     clear_range(file, call.length, std::numeric_limits<std::uint64_t>::max());
     set({part::size, file, 0, {}}, cell{call.length});
@@ -183,7 +196,10 @@ bool file_tree::apply_to_name(const file_call& call, id directory) {
     return entry(directory, call.name) || implied_.contains(call.name);
   if (call.does == file_verb::look_up || call.does == file_verb::remove) {
     const auto child = entry_or_implied(directory, call.name);
-    if (child && call.does == file_verb::remove) set_entry(directory, call.name, std::nullopt);
+    if (child && call.does == file_verb::remove) {
+      if (!may_be_empty(*child)) return false;
+      set_entry(directory, call.name, std::nullopt);
+    }
     return child && bind(call.found, *child);
   }
   if (is_free)
@@ -197,13 +213,15 @@ bool file_tree::move_or_link(const file_call& call, id from) {
   const auto to = number_at({part::handle, 0, 0, call.to_handle});
   if (!to) return false;
   if (call.does == file_verb::link) {
-    if (!may_be_absent(*to, call.to_name)) return false;
+    if (!is_file_id(from) || !may_be_absent(*to, call.to_name)) return false;
     set_entry(*to, call.to_name, from);
     return true;
   }
   const auto moved = entry_or_implied(from, call.name);
   if (!moved) return false;
-  if (entry(*to, call.to_name) == moved) return true;  // POSIX keeps both names of one file
+  const auto replaced = entry(*to, call.to_name);
+  if (replaced == moved) return true;  // POSIX keeps both names of one file
+  if (is_within(*to, *moved) || (replaced && !may_be_empty(*replaced))) return false;
   set_entry(from, call.name, std::nullopt);
   set_entry(*to, call.to_name, moved);
   return true;
@@ -237,7 +255,9 @@ bool file_tree::apply_to_key(const file_call& call) {
   auto file = directory ? entry(*directory, name) : std::nullopt;
   if (file && !is_file_id(*file)) file.reset();
   if (call.does == file_verb::get)
-    return call.how == file_outcome::absent ? !file : file && has_md5(*file, call.found);
+    return call.how == file_outcome::absent
+               ? !file
+               : file && (call.is_listed || has_md5(*file, call.found));
   if (!directory) return !puts;
   if (name.empty()) {  // the key stands for the directory itself
     set({part::implied, *directory, 0, {}}, cell{});

@@ -48,7 +48,10 @@ private:
   void set_entry(id directory, std::string_view name, std::optional<id> child);
   id imply(id directory, std::string_view name);
   std::optional<id> entry_or_implied(id directory, std::string_view name);
-  bool is_hollow(id directory, int depth = 0) const;
+  auto children_of(id directory) const;
+  bool may_be_empty(id directory) const;
+  bool is_hollow(id directory) const;
+  bool is_within(id inner, id outer) const;
   bool may_be_absent(id directory, std::string_view name) const;
   bool bind(const std::string& handle, id to);
 

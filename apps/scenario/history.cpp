@@ -45,6 +45,10 @@ std::optional<register_operation> to_operation(const record& from) {
   if (from.how != outcome::unknown) made.answered = from.answered;
   made.writes = call.writes && (from.how == outcome::done || from.how == outcome::unknown);
   made.value = call.writes ? call.written : from.seen;
+  if (call.is_listed && from.seen) {
+    made.when = condition::none_of;
+    made.before = {std::nullopt};
+  }
   if (!call.expects) return made;
   const auto differs = from.how == outcome::mismatch || from.how == outcome::present;
   made.when = differs ? condition::none_of : condition::one_of;
@@ -209,6 +213,7 @@ file_call to_file_call(const record& from) {
                                  : file_call::verb::erase,
           .name = call.key.substr(bucket_of_key(call.key).size()),
           .expects = call.expects,
+          .is_listed = call.is_listed,
           .how = from.how == outcome::unknown ? unknown
                  : from.how != outcome::done  ? no_effect
                  : call.writes || from.seen   ? done
@@ -240,6 +245,8 @@ std::string finding::text() const {
       {kind::never_written, "a read saw what nobody had written"},
       {kind::no_order, "no order of these calls explains their answers"},
       {kind::unexplained, "no order of the calls on this bucket explains the last answer below"},
+      {kind::listing, "a listing is out of order, or leaves its prefix"},
+      {kind::locks, "no order of the locks on a file explains these answers"},
       {kind::undecided, "too many calls overlap to be judged; use fewer clients a key"}};
   auto all = fmt::format("{}: {}", key, headlines.at(is));
   for (const auto& line : lines)
@@ -253,6 +260,7 @@ history::time history::in_order(time at) { return last_ = std::max(at, last_ + t
 std::size_t history::called(call what, time at) {
   if (records_.size() >= calls_max)
     throw std::length_error(fmt::format("a history holds {} calls at most", calls_max));
+  if (what.writes && what.key.starts_with('/')) listable_[what.key] = {};
   records_.push_back({std::move(what), in_order(at)});
   return records_.size() - 1;
 }
@@ -265,6 +273,7 @@ void history::answered(std::size_t number, outcome how, value seen, std::string 
   one.heard = std::move(words);
   one.answered = in_order(at);
   if (!one.asked.writes) one.stale_by = stale_by;
+  if (one.asked.writes && one.asked.key.starts_with('/')) listable_[one.asked.key] = {};
 }
 
 std::string history::why_left_out(const std::string& key) const {
@@ -360,7 +369,7 @@ void history::judge_keys(bool used_before, std::size_t states_max, verdict& to) 
   std::map<std::string, key_calls> by_key;
   for (const auto& one : records_) {
     auto& of_key = by_key[one.asked.key];
-    ++of_key.calls;
+    if (!one.asked.is_listed) ++of_key.calls;
     if (one.how == outcome::unknown) ++of_key.unknown;
     if (one.asked.writes && one.how == outcome::done) of_key.is_written = true;
     if (auto operation = to_operation(one)) of_key.telling.push_back({&one, *operation});
@@ -385,11 +394,14 @@ void history::judge_keys(bool used_before, std::size_t states_max, verdict& to) 
 void history::judge_bucket(const std::string& bucket, std::size_t states_max, verdict& to) const {
   std::deque<file_call> of_s3;
   std::vector<const file_call*> calls;
+  std::vector<file_call*> cached;
   for (const auto& one : records_) {
     if (!one.asked.key.starts_with(bucket)) continue;
     calls.push_back(&of_s3.emplace_back(to_file_call(one)));
     if (one.asked.written) of_s3.back().bytes = kept_.at(*one.asked.written);
+    if (one.stale_by.count() > 0) cached.push_back(&of_s3.back());
   }
+  allow_for_open_files(bucket, cached);
   for (const auto& one : mounted_.at(bucket))
     calls.push_back(&one);
   // The last mount reads the whole bucket back, unless the runner could not mount it.
@@ -413,6 +425,13 @@ history::verdict history::judge(bool used_before, std::size_t states_max) const 
       said.buckets_left_out[bucket] = std::move(why);
     else
       judge_bucket(bucket, states_max, said);
+  for (const auto& [bucket, checks] : checks_) {
+    if (said.buckets_left_out.contains(bucket) || left_out_.contains(bucket)) continue;
+    said.listings += checks.listings;
+    said.unjudged_listings += checks.unjudged_listings;
+    said.locks += checks.locks;
+    said.findings.append_range(checks.findings);
+  }
   return said;
 }
 
@@ -427,6 +446,10 @@ std::string history::verdict::text() const {
                                   : some.read_back == some.written ? ", nothing lost"
                                                                    : ", not all read back"));
   if (parts.empty()) parts.emplace_back("no read or write was judged");
+  if (listings > 0) parts.push_back(counted(listings, "listing") + " judged");
+  if (locks > 0) parts.push_back(counted(locks, "lock request") + " judged");
+  if (unjudged_listings > 0)
+    parts.push_back(counted(unjudged_listings, "listing") + " not judged (too many keys)");
   for (const auto& [why, count] : keys_left_out)
     parts.push_back(fmt::format("{} not judged ({})", counted(count, "key"), why));
   for (const auto& [bucket, why] : buckets_left_out)

@@ -19,7 +19,16 @@
 namespace dunlin::scenario {
 
 struct finding {
-  enum class kind : std::uint8_t { lost, stale, never_written, no_order, unexplained, undecided };
+  enum class kind : std::uint8_t {
+    lost,
+    stale,
+    never_written,
+    no_order,
+    unexplained,
+    undecided,
+    listing,
+    locks
+  };
   kind is{};
   std::string key;
   /// Calls that are wrong together, of which none can be left out; a line each.
@@ -49,6 +58,7 @@ public:
     value written{};
     /// Of a conditional write: what the key must hold.
     std::optional<value> expects{};
+    bool is_listed = false;  ///< a listing has only shown whether the key exists
   };
   enum class outcome : std::uint8_t {
     unknown,    ///< a write may take effect at any later time
@@ -64,6 +74,11 @@ public:
   /// `stale_by`: how old what a read has seen may be.
   void answered(std::size_t number, outcome how, value seen, std::string words, time at,
                 time stale_by);
+  /// Returns a time after that of all calls and replies so far.
+  time in_order(time at);
+  /// Takes all pages of a listing of "/bucket/prefix". It reads each key that the run has used.
+  void listed(const std::string& path, const std::vector<std::string>& keys,
+              const std::string& words, time called, time at);
   /// The key, or all of "/bucket/", is not judged. The reason reads like "changed by `request`".
   void leave_out(std::string path, std::string reason) {
     left_out_.emplace(std::move(path), std::move(reason));
@@ -80,6 +95,14 @@ public:
   /// Returns the record for the answer. It is null if the bucket's history has become too large.
   file_call* called_on_files(const std::string& bucket, file_call what, time at);
   void answered_on_files(file_call& call, file_call::outcome how, std::string words, time at);
+  /// An NFS client has given a file this path, so listings are judged by it.
+  void note_path(const std::string& path);
+  /// Counts a judged lock request. It was wrong if there are lines.
+  void note_lock(const std::string& bucket, std::vector<std::string> lines);
+  /// A cache need not show a change before its file is closed. Returns the place for that time.
+  time& note_open(const std::string& bucket, time at) {
+    return opens_[bucket].emplace_back(at, time::max()).second;
+  }
   /// The run has created the bucket, so even on a live cluster it was empty at first.
   void note_new_bucket(std::string bucket) { new_buckets_.insert(std::move(bucket)); }
   void leave_out_mounts(std::string reason) { mounts_left_out_ = std::move(reason); }
@@ -96,6 +119,7 @@ public:
     sums keys, buckets;                                   ///< that were judged
     std::map<std::string, std::size_t> keys_left_out;     ///< by reason
     std::map<std::string, std::string> buckets_left_out;  ///< with the reason
+    std::size_t listings = 0, unjudged_listings = 0, locks = 0;
     std::size_t proofs = 0;  ///< reads that had an acknowledged write to agree with
     std::vector<finding> findings;
 
@@ -117,7 +141,19 @@ public:
   static std::optional<finding> judge_key(std::span<const record> calls, std::size_t states_max);
 
 private:
-  time in_order(time at);
+  /// What the last recorded listing has shown of a key, unless it may have changed since.
+  struct listed_key {
+    std::optional<bool> exists;
+    std::size_t file_calls = 0;
+  };
+  /// The listings and locks of one bucket.
+  struct bucket_checks {
+    std::size_t listings = 0, unjudged_listings = 0, locks = 0;
+    std::vector<finding> findings;
+  };
+
+  void add_finding(const std::string& bucket, finding::kind is, std::vector<std::string> lines);
+  void allow_for_open_files(const std::string& bucket, std::span<file_call*> cached) const;
   /// These return the reason, or an empty text.
   std::string why_left_out(const std::string& key) const;
   std::string why_bucket_is_left_out(const std::string& bucket, bool used_before) const;
@@ -133,6 +169,9 @@ private:
   std::size_t kept_bytes_ = 0;
   std::set<std::string> new_buckets_;
   std::string mounts_left_out_;
+  std::map<std::string, listed_key> listable_;
+  std::map<std::string, bucket_checks> checks_;
+  std::map<std::string, std::deque<std::pair<time, time>>> opens_;
 };
 
 }  // namespace dunlin::scenario

@@ -35,8 +35,12 @@ label_list wanted_pin(const v1::ClusterMap& map, std::string_view bucket_id,
 
 label_list default_pin(const v1::ClusterMap& map) {
   auto labels = labels_in(map, v1::ProtectionPolicy::default_instance());
-  if (!labels.empty() && database_nodes_with(map, labels) < usual_voters(map)) labels.clear();
-  return labels;
+  if (labels.empty() || database_nodes_with(map, labels) >= usual_voters(map)) return labels;
+  // More voters or fewer nodes must not carry the rows out of the nodes that they are on.
+  const auto is_inside = [&](const auto& name) { return has_labels(map, labels, name); };
+  const auto is_pinned = !map.partitions().empty() && !map.partitions(0).nodes().empty() &&
+                         std::ranges::all_of(map.partitions(0).nodes(), is_inside);
+  return is_pinned ? labels : label_list();
 }
 
 label_list pin_of(const v1::ClusterMap& map, const v1::PartitionRecord& partition) {

@@ -75,6 +75,10 @@ TEST_F(PinnedBucket, F17TheDefaultClassPinsAllPartitionsWithoutASplit) {
   for (const auto& one : map.partitions())
     EXPECT_THAT(one.nodes(), testing::ElementsAre(testing::StartsWith("e")));
   EXPECT_THAT(world.unreadable(), IsEmpty());
+
+  auto with_more_voters = map;
+  with_more_voters.mutable_classes()->set_raised_voters(3);
+  EXPECT_THAT(classes::default_pin(with_more_voters), testing::ElementsAre("zone=east"));
 }
 
 TEST_F(PinnedBucket, LabelsThatOnlyStorageNodesHaveAreReportedAndSplitNothing) {

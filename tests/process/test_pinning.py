@@ -39,6 +39,9 @@ class Pinning(unittest.TestCase):
         for (bucket, key), body in stored.items():
             s3.put_object(Bucket=bucket, Key=key, Body=body)
             s3.put_object(Bucket="loose", Key=key.replace("private", "public"), Body=body.replace(b"private", b"public"))
+        archive = str(Path(self.cluster.folder, "archive"))
+        self.run_ok("backup create", archive, "--bucket", "objects")
+        self.run_ok("restore", archive, "--bucket", "objects", "--as", "again")
         self.cluster.wait_verdict("ok")
         replicas_outside = [one["id"] for node in OUTSIDE for one in self.cluster.ask_admin(node)["partitions"]]
         self.assertLessEqual(replicas_outside.count(0), 1, "the root partition has its majority in the other zone")

@@ -10,7 +10,7 @@ dunlin_library(trials NODE COLD
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
     damage/damage_trial.cpp damage/damage_world.cpp undo/undo_trial.cpp undo/undo_writer.cpp
     events/event_ledger.cpp events/event_workload.cpp
-    watches/virtual_cache.cpp watches/watch_scenes.cpp watches/watch_workload.cpp
+    watches/file_watch_workload.cpp watches/virtual_cache.cpp watches/watch_scenes.cpp watches/watch_workload.cpp
     lease_scenes/cluster_scripts.cpp lease_scenes/lease_scenes.cpp lease_scenes/lease_stage.cpp leases/lease_workload.cpp leases/quiet_files.cpp leases/quiet_items.cpp lease_scenes/standby_scripts.cpp
     regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp regions/two_way_workload.cpp
     tenants/file_scene.cpp tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp sealing_workload.cpp state_watch.cpp

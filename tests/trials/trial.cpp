@@ -95,6 +95,7 @@ public:
     mix_.faults.begin();
     every(250ms, [this] { mix_.classes.work(); });
     every(200ms, [this] { mix_.watches.work(); });
+    every(400ms, [this] { mix_.file_watches.read(); });
     every(400ms, [this] { mix_.events.work(); });
     every(500ms, [this] { mix_.audits.work(); });
     every(300ms, [this] { mix_.settings.work(); });
@@ -132,6 +133,7 @@ public:
     mix_.classes.stop();
     mix_.events.stop();
     mix_.watches.stop();
+    mix_.file_watches.stop();
     mix_.kms.stop();
     mix_.tokens.finish();
     mix_.found.add_all("copies", mix_.copies.mistakes());
@@ -159,6 +161,7 @@ public:
     check_answers(mix_);
     mix_.found.add_all("events", mix_.events.finish());
     mix_.watches.finish(mix_.found);
+    mix_.file_watches.finish(mix_.found);
     check_coherence(mix_);
     await_moves(mix_);
     check_rest(mix_);
@@ -236,6 +239,7 @@ private:
     mix_.classes.begin();
     mix_.events.begin();
     mix_.watches.begin();
+    mix_.file_watches.begin();
     mix_.audits.begin();
     mix_.kms.begin();
     mix_.volumes.begin(mix_.files.bucket_id());
@@ -302,7 +306,7 @@ private:
              mix_.versions.finished() && mix_.quotas.finished() && mix_.pieces.finished() &&
              mix_.tickets.finished() && mix_.operators.finished() && mix_.files.finished() &&
              mix_.kms.finished() && mix_.snapshots.finished() && mix_.delegations.finished() &&
-             mix_.leases.finished();
+             mix_.leases.finished() && mix_.file_watches.finished();
     };
     if (!mix_.cluster->time().run_until(finished, 120s))
       mix_.found.add("progress", "the workloads are not through 120 s after the last fault");

@@ -38,6 +38,7 @@
 #include "tests/trials/trial_report.hpp"
 #include "tests/trials/user_workload.hpp"
 #include "tests/trials/version_workload.hpp"
+#include "tests/trials/watches/file_watch_workload.hpp"
 #include "tests/trials/watches/watch_workload.hpp"
 
 #include <memory>
@@ -93,6 +94,7 @@ struct trial_mix {
   audit_workload audits{*cluster};
   volume_workload volumes{*cluster};
   watch_workload watches{*cluster};
+  file_watch_workload file_watches{*cluster};
   snapshot_workload snapshots{*cluster};
   delegation_workload delegations{*cluster};
   lease_workload leases{*cluster};

@@ -67,6 +67,17 @@ TEST_F(WatchDesk, U12_AChangeThatWasOvertakenIsStillNamedHereAndAtAnyOtherNode) 
   EXPECT_THAT(at_once(again).changed, ElementsAre("earlier"));
 }
 
+TEST_F(WatchDesk, Q7_AChangeOfManyKeysResetsTheWaitingWatchesThatMayHaveSome) {
+  for (const auto* prefix : {"", "a/b/", "a0", "b/"})
+    EXPECT_THAT(core.on_wish(now, wish_for({{1, 10}}, prefix, 1s)), IsEmpty());
+  std::vector<std::uint64_t> woken;
+  for (const auto& [id, reply] : change(1, 11, "Ba/\xff")) {
+    woken.push_back(id);
+    EXPECT_EQ(reply.is, outcome::kind::reset);
+  }
+  EXPECT_THAT(woken, ElementsAre(1, 2));
+}
+
 TEST_F(WatchDesk, AClientFromAnotherNodeHearsARepeatedChangeAfterAPause) {
   change(1, 11, "Bkey");
   EXPECT_THAT(core.on_wish(now, wish_for({{1, 10}}, "", 5s)), IsEmpty());

@@ -186,13 +186,7 @@ TEST(Watch, U12_AConsistentReadPassesABoundedCacheAndTheLimitOnConfirmations) {
   }
 }
 
-TEST(Watch, U12_FileBucketsAndClustersWithoutQueuesAnswer501) {
-  {
-    watched_cluster world;
-    create_file_bucket(world, "home");
-    EXPECT_THAT(world.call("n1", "GET", "/home", "watch=").body,
-                testing::AllOf(HasSubstr("NotImplemented"), HasSubstr("file bucket")));
-  }
+TEST(Watch, U12_AClusterWithoutQueuesAnswers501) {
   watched_cluster world(watched_shape("", ""));
   EXPECT_THAT(world.call("n1", "GET", "/shop", "watch=").body,
               testing::AllOf(HasSubstr("NotImplemented"), HasSubstr("role queue")));

@@ -72,7 +72,7 @@ TEST_F(WatchedBucket, U12_AnObjectThatExpiresIsHeard) {
   expect_to_see({});
 }
 
-TEST_F(WatchedBucket, U12_AConversionToFilesEndsTheProof) {
+TEST_F(WatchedBucket, U12_ACacheGoesOnAfterAConversionToFiles) {
   open();
   files::BucketOrder order;
   order.set_action(files::BucketOrder::CONVERT);
@@ -81,7 +81,9 @@ TEST_F(WatchedBucket, U12_AConversionToFilesEndsTheProof) {
     cache->read_for(100ms, {"k"});
   write("a file");
   expect_to_see("a file");
-  EXPECT_THAT(cache->count().last_error, HasSubstr("file bucket"));
+  write("edited");
+  expect_to_see("edited");
+  EXPECT_TRUE(cache->count().is_proven) << cache->count().last_error;
 }
 
 TEST_F(WatchedBucket, U12_AConsistentReadConfirmsTheBucketOnlyDuringAConversion) {

@@ -71,15 +71,14 @@ void change_attributes(transaction& tx, const Caller& who, Inode& file, const At
     file.set_mode(file.mode() & ~set_gid);
 }
 
-/// No CLOSE follows a change that was made without an open.
 static void store_contents(transaction& tx, const Command& command, Inode& file) {
   tx.touch(file);
-  if (command.state().number() == 0) file_notifier(tx).report_contents(file);
+  report_write(tx, command, file);
 }
 
 static void begin_contents(transaction& tx, const Command& command, const Inode& file) {
   require_io(tx, command.caller(), command.state(), file, share_write);
-  if (command.state().number() == 0) file_notifier(tx).report_contents(file);
+  report_write(tx, command, file);
 }
 
 void set_attributes(transaction& tx, const Command& command, Reply& reply) {

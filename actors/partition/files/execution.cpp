@@ -123,6 +123,8 @@ private:
 void run_once(transaction& tx, const Command& command, Reply& reply) {
   request_slot slot(tx, command);
   if (!slot.admit(reply)) return;
+  tx.is_watched =
+      machine::rules_of(tx.stored().partition(), tx.stored().bucket_id()).has_watched_ms();
   const auto conclude = [&] {
     reply.mutable_callbacks()->Add(tx.callbacks.begin(), tx.callbacks.end());
     slot.keep(reply);

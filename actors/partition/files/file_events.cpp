@@ -31,7 +31,7 @@ std::optional<std::string> name_of_directory(const view& in, const Inode& direct
 }  // namespace
 
 std::optional<std::string> key_below(const view& in, std::uint64_t number, std::string key) {
-  const unlocked_reads unlocked(in);
+  const unlocked_reads unlocked(in, !in.is_watched);
   while (number != root_inode) {
     const auto directory = in.named_inode(number);
     const auto name = name_of_directory(in, directory);
@@ -72,11 +72,13 @@ void file_notifier::add(events::Event event) {
 }
 
 void file_notifier::report_key(events::Kind kind, const std::string& key, const Inode& file) {
+  tx_.note_changed(key);
   if (const auto* rule = find_rule(rules(), kind, key))
     add(describe(*rule, kind, key, as_object(tx_, file).value_or(v1::ObjectRecord())));
 }
 
 void file_notifier::report_without_key(events::Kind kind) {
+  tx_.note_all_below("");
   for (const auto& rule : rules().all()) {
     if (!wants(rule, kind)) continue;
     auto event = describe(rule, kind, "", {});
@@ -87,7 +89,7 @@ void file_notifier::report_without_key(events::Kind kind) {
 
 void file_notifier::report_name(events::Kind kind, std::uint64_t directory, const std::string& name,
                                 std::uint64_t number) {
-  if (!is_wanted(kind)) return;
+  if (!is_wanted(kind) && !tx_.is_watched) return;
   const auto file = tx_.named_inode(number);
   if (file.type() != REGULAR && file.type() != DIRECTORY) return;
   const auto key = key_below(tx_, directory, file.type() == DIRECTORY ? name + '/' : name);
@@ -103,10 +105,25 @@ void file_notifier::report_contents(const Inode& file) {
 void report_close(transaction& tx, const State& state) {
   if (!state.created() && !state.has_content_tick() && (state.access() & share_write) == 0) return;
   file_notifier notes(tx);
-  if (notes.rules().all().empty()) return;
+  if (!notes.has_listeners()) return;
   const auto file = tx.get(rows::inode / state.inode());
   if (file && (state.created() || state.content_tick() != file->content_tick()))
     notes.report_contents(*file);
+}
+
+void report_write(transaction& tx, const Command& command, const Inode& file) {
+  if (command.state().number() == 0) return file_notifier(tx).report_contents(file);
+  if (!tx.is_watched || open_of(tx, command.caller(), command.state(), file.number()).watched())
+    return;
+  if (std::cmp_less(file.names_size(), file.links())) return tx.note_all_below("");
+  for (const auto& one : file.names())
+    note_path(tx, one.directory(), one.name());
+}
+
+void note_path(transaction& tx, std::uint64_t directory, const std::string& rest) {
+  if (!tx.is_watched) return;
+  const auto key = key_below(tx, directory, rest);
+  key ? tx.note_changed(*key) : tx.note_all_below("");
 }
 
 void require_room_for_events(const view& in, const Member& member) {

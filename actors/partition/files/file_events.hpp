@@ -1,5 +1,6 @@
 /// FILE EVENTS: the notifications of a file bucket. All events of a key lie in the shard of its
-/// hash, whichever inodes it has named, so one partition orders them (docs/decisions/0049).
+/// hash, whichever inodes it has named, so one partition orders them (docs/decisions/0049). A
+/// watched bucket also announces each reported key (docs/decisions/0090).
 #pragma once
 
 #include "actors/partition/files/rows.hpp"
@@ -14,6 +15,7 @@ class file_notifier : public machine::notifier {
 public:
   explicit file_notifier(transaction& tx);
 
+  bool has_listeners() const { return tx_.is_watched || !rules().all().empty(); }
   /// Returns whether any rule asks for such events.
   bool is_wanted(events::Kind kind) const;
   void report_key(events::Kind kind, const std::string& key, const Inode& file);
@@ -32,6 +34,12 @@ private:
 
 /// Reports the file's contents if they have changed while the state allowed writing.
 void report_close(transaction& tx, const State& state);
+/// Reports a change of the contents at once if it was made without an open, because no close
+/// follows. Watches also hear of it if the open is older than they are, since its close may be
+/// late.
+void report_write(transaction& tx, const Command& command, const Inode& file);
+/// Announces the directory's path followed by `rest`, if the bucket is watched.
+void note_path(transaction& tx, std::uint64_t directory, const std::string& rest);
 /// Refuses with ERR_DELAY if the member is to get an event for which there is no room.
 void require_room_for_events(const view& in, const Member& member);
 

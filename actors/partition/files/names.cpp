@@ -2,6 +2,7 @@
 #include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/moved_keys.hpp"
 #include "actors/partition/files/operations.hpp"
+#include "messages/cache_types.hpp"
 #include "runtime/files/acl.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -183,7 +184,11 @@ void rename_file(transaction& tx, const Command& command, Reply& reply) {
     add_entry(tx, to.number(), wish.to_name(), file);
     notes.report_name(events::DELETION, from.number(), wish.name(), file.number());
     notes.report_name(events::COPY, to.number(), wish.to_name(), file.number());
-    if (source->directory()) report_move_later(tx, file.number());
+    if (source->directory()) {
+      note_path(tx, from.number(), wish.name() + '/' + cached::all_below);
+      note_path(tx, to.number(), wish.to_name() + '/' + cached::all_below);
+      report_move_later(tx, file.number());
+    }
   }
   note_change(tx, from, *reply.mutable_directory());
   note_change(tx, to, *reply.mutable_to_directory());

@@ -68,7 +68,7 @@ void prepare_close_event(transaction& tx, const Command& command, State& state, 
   if (reply.created()) state.set_created(true);
   if ((access & share_write) == 0) return;
   if (!state.has_content_tick()) state.set_content_tick(file.content_tick());
-  if (command.open().has_name() && !file_notifier(tx).rules().all().empty() &&
+  if (command.open().has_name() && file_notifier(tx).has_listeners() &&
       remember_name(file, command.inode(), command.open().name()))
     tx.put(rows::inode / file.number(), file);
 }
@@ -93,7 +93,7 @@ void require_shareable(const transaction& tx, const Command::Open& wish, const S
 /// Nobody but its client waits for the end of an ordinary open.
 bool is_ordinary(transaction& tx, const State& state) {
   return tx.has_rules_of_22() && tx.source().here().has(shard_of(state.inode())) &&
-         state.deny() == 0 && !state.unconfirmed() && file_notifier(tx).rules().all().empty();
+         state.deny() == 0 && !state.unconfirmed() && !file_notifier(tx).has_listeners();
 }
 
 std::uint32_t share_bit(std::uint32_t access, std::uint32_t deny) {
@@ -143,6 +143,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
   state.set_deny(state.deny() | wish.deny());
   const auto is_new = state.seqid() == 0;
   if (is_new) state.set_unconfirmed(command.wishes().unconfirmed());
+  if (is_new) state.set_watched(tx.is_watched);
   if (is_new ? command.stamp().host() != 0 && tx.has_rules_of_22() : state.shares() != 0)
     state.set_shares(state.shares() | share_bit(wish.access(), wish.deny()));
   *reply.mutable_state() = store_state(tx, state);

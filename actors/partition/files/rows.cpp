@@ -172,6 +172,8 @@ void transaction::commit() {
   require(code != status::FENCED, ERR_FENCED);
   require(code == status::OK, ERR_INVAL);
   if (new_attributes) announce(new_attributes->first, new_attributes->second);
+  for (const auto& key : changed_keys_)
+    writer_->partition().announce(next_tick(), cached::object, writer_->bucket_id() + key);
   for (auto& [shard, event] : caused) {
     event.set_tick(next_tick());
     machine::add_event(writer_->partition(), shard_key(shard), std::move(event));
@@ -198,7 +200,16 @@ void transaction::announce(const Inode& file, std::uint64_t base) {
                                 writer_->bucket_id() + item.SerializeAsString(), only);
 }
 
+void transaction::note_changed(std::string key) {
+  if (is_watched) changed_keys_.insert(std::move(key));
+}
+
+void transaction::note_all_below(const std::string& prefix) {
+  note_changed(prefix + cached::all_below);
+}
+
 void transaction::discard() {
+  changed_keys_.clear();
   changes_.clear();
   only_counted_.clear();
   chores.clear();

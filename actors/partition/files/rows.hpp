@@ -142,6 +142,10 @@ public:
   /// Returns the present, or a little more if `last` lies in the same millisecond.
   Time now_after(const Time& last) const;
 
+  /// A command of a watched bucket locks the directories of each path that it announces. A rename
+  /// could otherwise give the file another path before the commit.
+  bool is_watched = false;
+
 protected:
   std::map<std::uint32_t, machine::row_changes> changes_;  ///< by shard
 
@@ -232,6 +236,10 @@ public:
   std::vector<Callback> callbacks;
   /// New attributes, and the change attribute before them. The commit tells the caches.
   std::optional<std::pair<Inode, std::uint64_t>> new_attributes;
+  /// Notes a key that the commit announces, if the bucket is watched.
+  void note_changed(std::string key);
+  /// The same for all keys with this prefix.
+  void note_all_below(const std::string& prefix);
 
 private:
   void write(const address& at, std::optional<v1::ModuleRecord> record);
@@ -241,6 +249,7 @@ private:
   const Command& command_;
   machine::module_writer* writer_;
   std::uint64_t planned_ticks_ = 0, drawn_numbers_ = 0;
+  std::set<std::string> changed_keys_;
   std::map<std::uint64_t, int> only_counted_;  ///< the change of links, by directory
 };
 

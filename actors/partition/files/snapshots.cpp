@@ -18,6 +18,10 @@ row<SnapshotChange> last_deletion() {
   return row<SnapshotChange>(tables::epochs, "c", true).beside(0);
 }
 
+void note_snapshot(transaction& tx, const std::string& name) {
+  tx.note_all_below(path_of_snapshot(name));
+}
+
 void take_snapshot(transaction& tx, const SnapshotCommand::Take& wish, Reply& reply) {
   require(is_snapshot_name(wish.wish().name()), ERR_INVAL);
   // S3 has no other way to the snapshots, and policies could not tell them from such an entry.
@@ -36,6 +40,7 @@ void take_snapshot(transaction& tx, const SnapshotCommand::Take& wish, Reply& re
   if (wish.keep_s() > 0)
     made.set_expires_ms(made.taken_ms() + (1000 * static_cast<std::int64_t>(wish.keep_s())));
   tx.put(at, made);
+  note_snapshot(tx, made.name());
   for (std::uint32_t shard = 0; tx.source().here().has(shard); ++shard)
     begin_epoch(tx, shard, made.id());
   DUNLIN_REACHED("files.snapshot_taken");
@@ -51,6 +56,7 @@ void drop_snapshot(transaction& tx, const SnapshotCommand::Drop& wish, Reply& re
     require(found->expires_ms() != 0 && found->expires_ms() + delay_ms <= expiry_time_ms(state),
             ERR_PRECONDITION);
   tx.erase(at);
+  note_snapshot(tx, wish.name());
   auto change = tx.get(last_deletion()).value_or(SnapshotChange());
   change.add_deleted(found->id());
   change.set_tick(tx.next_tick());

@@ -151,13 +151,17 @@ void require_undenied(const view& in, std::uint64_t inode, std::uint32_t access)
     if ((other.deny() & access) != 0) throw conflict_with(ERR_LOCKED, other);
 }
 
+State open_of(const view& in, const Caller& who, const StateId& id, std::uint64_t inode) {
+  auto state = find_state(in, who, id, inode);
+  if (state.open() == 0) return state;
+  return in.get(rows::state_of(who.client(), state.open())).value_or(State());
+}
+
 void require_io(const view& in, const Caller& who, const StateId& id, const Inode& file,
                 std::uint32_t access) {
   require_regular(file);
   if (id.number() != 0) {
-    auto state = find_state(in, who, id, file.number());
-    if (state.open() != 0)
-      state = in.get(rows::state_of(who.client(), state.open())).value_or(State());
+    const auto state = open_of(in, who, id, file.number());
     // A stateid is no secret, so it gives another user nothing.
     const auto is_own =
         (!state.has_opener() || state.opener() == who.uid()) &&

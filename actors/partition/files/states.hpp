@@ -57,6 +57,8 @@ void take_state_step(transaction& tx, const Command& command, Reply& reply);
 /// Throws if an open denies this access to others.
 void require_undenied(const view& in, std::uint64_t inode, std::uint32_t access);
 
+/// Returns the state, or for locks the open that they belong to.
+State open_of(const view& in, const Caller& who, const StateId& id, std::uint64_t inode);
 /// Checks a read or write by its state, or by the file's mode if it has no state.
 void require_io(const view& in, const Caller& who, const StateId& id, const Inode& file,
                 std::uint32_t access);

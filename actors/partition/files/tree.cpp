@@ -81,6 +81,7 @@ Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry, b
   if (parent.implied() && !is_replaced && is_empty(tx, directory, hash)) {
     parent.set_implied(false);
     tx.put(rows::inode / directory, parent);
+    if (!tx.command().has_remove_objects()) note_path(tx, directory, "");
   }
   tx.count(parent, entry.directory() ? -1 : 0);
   auto file = tx.named_inode(entry.number());

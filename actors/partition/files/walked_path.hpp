@@ -7,12 +7,12 @@
 namespace dunlin::files {
 
 /// The part of a key's path that exists. Only its end is locked, so a change may follow a directory
-/// that is being renamed, as it does in POSIX.
+/// that is being renamed, as it does in POSIX. A watched bucket locks all of it.
 struct walked_path {
   walked_path(const view& in, const std::string& key)
       : names(components_of(key)), wants_directory(key.ends_with('/')) {
     for (const auto& name : names) {
-      const unlocked_reads unlocked(in, entries.size() + 1 < names.size());
+      const unlocked_reads unlocked(in, !in.is_watched && entries.size() + 1 < names.size());
       auto entry = find_entry(in, directory_of(entries.size()), name);
       if (!entry) break;
       moved_ms = std::max(moved_ms, entry->moved_ms());

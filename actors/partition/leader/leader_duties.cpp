@@ -222,6 +222,9 @@ bool raise_release_if_due(self_pointer self) {
 static std::uint32_t release_of_command(const v1::Command& command) {
   if (without_envelope(command).revival().version().has_precondition()) return 23;
   if (command.put_object().has_source() || command.put_part().has_source()) return 23;
+  if (command.set_bucket_rules().rules().has_watched_ms() ||
+      without_envelope(command).piece().rules().has_watched_ms())
+    return 23;
   const auto needed = without_envelope(command).module().release();
   return needed > oldest_peer_release ? needed : 0;
 }

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
+#include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 
 #include <algorithm>
@@ -130,6 +131,7 @@ static std::optional<item_now> object_now(const context& at, std::string_view it
   const auto key = item.substr(keys::id_bytes);
   if (at.owns(bucket_id, key) != status::OK) return std::nullopt;  // not any more
   auto found = find_object(at, bucket_id, key);
+  if (!found && rules_of(at, bucket_id).has_watched_ms()) return std::nullopt;  // it is a file
   if (!found) return item_now{};
   if (found->record.has_body() && found->record.size() >= carried_bytes_max) return std::nullopt;
   if (!load_body(at, *found)) return std::nullopt;

@@ -21,6 +21,9 @@ v1::BucketRules rules_of(const context& at, std::string_view bucket_id) {
 
 void store_rules(context& at, std::string_view bucket_id, v1::BucketRules rules) {
   if (rules.has_standby() || rules.has_replication()) at.state.set_replicates(true);
+  // No proof may pass the end of the announcements.
+  if (!rules.has_watched_ms() && rules_of(at, bucket_id).has_watched_ms())
+    at.announce(at.next_tick(), cached::object, std::string(bucket_id) + cached::all_below);
   rules.set_tick(at.next_tick());
   at.put(table::settings, keys::bucket(bucket_id), rules);
 }
@@ -38,12 +41,14 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   if (given.has_notifications()) rules.set_notifications(given.notifications());
   if (given.has_replication()) rules.set_replication(given.replication());
   if (given.encrypted_files()) rules.set_encrypted_files(true);
+  if (given.has_watched_ms()) rules.set_watched_ms(given.watched_ms());
+  if (rules.watched_ms() == 0) rules.clear_watched_ms();
   const auto is_versioned = rules.versioning() != v1::BucketRules::NEVER;
   if (given.has_conversion() && rules.conversion() != v1::BucketRules::CONVERTED)
     rules.set_conversion(given.conversion());
-  if ((is_versioned
-           ? rules.conversion() != v1::BucketRules::UNCONVERTED
-           : !given.has_conversion() && !given.has_notifications() && !given.encrypted_files()) ||
+  if ((is_versioned ? rules.conversion() != v1::BucketRules::UNCONVERTED
+                    : !given.has_conversion() && !given.has_notifications() &&
+                          !given.encrypted_files() && !given.has_watched_ms()) ||
       ((rules.has_lock() || !rules.replication().empty()) &&
        rules.versioning() != v1::BucketRules::ENABLED) ||
       (given.conversion() == v1::BucketRules::FROZEN &&

@@ -13,7 +13,8 @@ namespace dunlin {
 
 /// Queues, collectors and stewards ask every partition alike: a split would only double that.
 inline bool is_of_a_client(const v1::PartitionQuery& query) {
-  return !subject_of(query).bucket_id.empty() && !query.get_object().has_pages();
+  return !subject_of(query).bucket_id.empty() && !query.get_object().has_pages() &&
+         !query.is_sample();
 }
 
 class request_tally {

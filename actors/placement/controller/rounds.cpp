@@ -160,8 +160,27 @@ bool rounds::add_classes(v1::ClusterMap& draft, const survey& said) const {
   return refused && refused->for_now;
 }
 
+/// Returns a warning if a partition that no automatic split may cut has become too large.
+static std::string outgrown_pin(const v1::ClusterMap& map, const survey& replicas,
+                                std::uint64_t bytes_max) {
+  if (bytes_max == 0 || map.has_handover()) return {};
+  for (const auto& one : map.partitions()) {
+    const auto* leader = replicas.leader(one);
+    if (leader == nullptr || leader->bytes() <= bytes_max) continue;
+    for (const auto& pin : map.classes().voters())
+      if (!pin.labels().empty() && maps::touches(maps::range_of(one), pin.bucket_id()))
+        return fmt::format(
+            "partition {} of the pinned bucket {} is larger than metadata.split_bytes: run dunlin "
+            "partition split with --at",
+            one.id(), pin.bucket());
+  }
+  return {};
+}
+
 coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const survey& said) {
   if (auto begun = split_for_pins(draft, said); !begun.empty()) co_return begun;
+  post_or_withdraw(*at_.options.board, "large pinned bucket", notices::kind::warning,
+                   outgrown_pin(draft, said, ranges_.bounds().bytes));
   if (const auto due = ranges_.split_due(at_.work.now(), draft, said)) {
     std::optional<spot> cut;
     try {

@@ -13,8 +13,8 @@ namespace dunlin::s3 {
 
 static std::string watch_digest(std::string_view numbers, const watch_scope& of) {
   constexpr std::size_t digest_bytes = 8;
-  const auto all =
-      fmt::format("{} {} {} {}{}", numbers, of.founding, of.term, of.bucket_id, of.prefix);
+  const auto all = fmt::format("{} {} {}{} {}{}", numbers, of.founding, of.term,
+                               of.has_files ? "f" : "", of.bucket_id, of.prefix);
   return crypto::hex(crypto::sha256::of(all).substr(0, digest_bytes));
 }
 

@@ -24,6 +24,7 @@ struct watch_scope {
   std::string bucket_id;
   std::uint64_t term = 0;  ///< of the bucket; a standby that takes over raises it
   std::string prefix;
+  bool has_files = false;
 };
 
 std::string show_watch_token(const watch_token& token, const watch_scope& scope);

@@ -1,6 +1,8 @@
 #include "actors/s3_gateway/watch/verb.hpp"
 
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/listing.hpp"
+#include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/watch/port.hpp"
 #include "actors/s3_gateway/watch/token.hpp"
 #include "messages/cache_types.hpp"
@@ -37,7 +39,8 @@ public:
   watch_request(context& c, watch_port& node)
       : c_(c),
         node_(node),
-        scope_{node.founding(), c.bucket.id(), c.bucket.term(), position_of(c.where, "prefix")},
+        scope_{node.founding(), c.bucket.id(), c.bucket.term(), position_of(c.where, "prefix"),
+               holds_files(c)},
         until_(node.arrival_time() + wait_named_in(c.where)) {}
 
   task<void> serve() {
@@ -66,15 +69,13 @@ private:
   /// listing would succeed.
   task<watching::positions> ask_leaders() {
     const auto route = to_bucket(scope_.bucket_id);
-    v1::PartitionQuery no_keys;
-    no_keys.mutable_list_objects()->set_bucket_id(scope_.bucket_id);
-    no_keys.mutable_list_objects()->set_prefix(scope_.prefix);
-    const auto listed = co_await ask(c_, route, no_keys);
-    expect_ok(listed.status());
-
+    co_await require_listing();
+    // Any partition of a file bucket may announce any path.
+    const auto prefix = scope_.has_files ? std::string() : scope_.prefix;
     watching::positions all;
-    auto key = scope_.prefix;
-    for (std::size_t steps = 0; steps < watched_partitions_max; ++steps) {
+    std::vector<std::string> first_keys;
+    for (auto key = prefix; first_keys.size() < watched_partitions_max;) {
+      first_keys.push_back(key);
       // This query names the key at which the partition ends, however many objects it has.
       const auto query = sizes::protocol.query(scope_.bucket_id, key, {});
       const auto reply = co_await ask(c_, route, query);
@@ -83,9 +84,48 @@ private:
         throw error("ServiceUnavailable", "The bucket's partition has just started.");
       all.emplace(reply.partition(), reply.tick());
       key = piece.next_key();
-      if (key.empty() || !key.starts_with(scope_.prefix)) co_return all;
+      if (!key.empty() && key.starts_with(prefix)) continue;
+      // If the announcements end after this, they do so behind the positions.
+      if (scope_.has_files) co_await announce_paths(first_keys);
+      co_return all;
     }
     throw error("InvalidRequest", "The prefix spans too many partitions. Watch a longer one.");
+  }
+
+  task<void> require_listing() {
+    v1::PartitionQuery no_keys;
+    no_keys.mutable_list_objects()->set_bucket_id(scope_.bucket_id);
+    if (scope_.has_files) {
+      co_await list_files(c_, no_keys.list_objects());
+      co_return;
+    }
+    no_keys.mutable_list_objects()->set_prefix(scope_.prefix);
+    const auto route = to_bucket(scope_.bucket_id);
+    const auto listed = co_await ask(c_, route, no_keys);
+    expect_ok(listed.status());
+  }
+
+  /// Makes all partitions of a file bucket announce their changes, until the janitor ends that.
+  task<void> announce_paths(const std::vector<std::string>& first_keys) {
+    const auto route = to_bucket(scope_.bucket_id);
+    v1::PartitionQuery query;
+    query.mutable_get_bucket_rules()->set_bucket_id(scope_.bucket_id);
+    const auto stored = co_await ask(c_, route, query);
+    expect_ok(stored.status());
+    if (stored.rules().has_watched_ms()) co_return;
+    // A transaction cannot finish while only some of its partitions announce. An empty command
+    // therefore shows first that all have the release.
+    files::Command nothing;
+    nothing.mutable_batch();
+    for (const auto& key : first_keys) {
+      auto probe = files::protocol.command(scope_.bucket_id, key, nothing);
+      probe.mutable_module()->set_release(23);
+      const auto reply = co_await execute(c_, route, std::move(probe));
+      expect_ok(reply.status());
+    }
+    v1::BucketRules rules;
+    rules.set_watched_ms(std::max<std::int64_t>(stored.leader_time_ms(), 1));
+    co_await set_rules(c_, scope_.bucket_id, std::move(rules));
   }
 
   /// A tick beyond the leader's comes from a cluster that has since been set back.
@@ -102,7 +142,7 @@ private:
     return tenants && tenants->is_in_use() ? std::string(c_.account()) : std::string();
   }
 
-  /// Returns until when the name has surely meant the same object bucket of this region. No change
+  /// Returns until when the name has surely meant the same bucket of this region. No change
   /// of an object tells that the bucket was created again, converted or handed to its standby.
   task<std::optional<watching::time>> prove_bucket() {
     const auto asked = node_.desk_time();
@@ -110,7 +150,8 @@ private:
     if (!said || !said->record) co_return std::nullopt;
     const auto& bucket = said->record->bucket();
     if (bucket.id() != scope_.bucket_id || bucket.term() != scope_.term ||
-        bucket.state() > v1::BucketRecord::DELETING || files::is_file_bucket(bucket))
+        bucket.state() > v1::BucketRecord::DELETING ||
+        files::is_file_bucket(bucket) != scope_.has_files)
       co_return std::nullopt;
     co_return asked - said->age;
   }
@@ -173,8 +214,8 @@ private:
 }  // namespace
 
 task<void> watch_bucket(context& c) {
-  if (files::is_file_bucket(c.bucket))
-    throw error("NotImplemented", "A file bucket cannot be watched.");
+  if (files::is_file_bucket(c.bucket) && !holds_files(c))
+    throw error("ServiceUnavailable", "The bucket is being converted to files.");
   auto* node = c.world.watches();
   if (!node) throw error("NotImplemented", "A watch needs a cluster with the role queue.");
   watch_request one(c, *node);

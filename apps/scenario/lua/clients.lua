@@ -211,7 +211,7 @@ end
 --- Keys and tokens come percent-encoded, so no entity of XML is in them.
 function S3:list(path)
   local bucket, prefix = D.check(path, "string", "a path"):match "^(/?[^/]*)/?(.*)$"
-  local keys, after = {}, nil
+  local keys, after, began = {}, nil, core.begin_listing()
   repeat
     local answer = self:request("GET", bucket, {query = {["list-type"] = 2, ["encoding-type"] = "url", prefix = prefix,
                                                          ["start-after"] = after}})
@@ -219,6 +219,7 @@ function S3:list(path)
     for key in answer.body:gmatch "<Key>([^<]*)</Key>" do keys[#keys + 1] = D.unescaped(key) end
     after = keys[#keys]
   until not answer.body:find("<IsTruncated>true", 1, true)
+  if #bucket > 1 then core.listed(bucket .. "/" .. prefix, keys, ("list %s at %s"):format(path, session_of(self).door), began) end
   return keys
 end
 

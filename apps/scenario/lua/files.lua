@@ -167,10 +167,13 @@ local function range(offset, length) return count(offset or 0, "an offset"), len
 function File.lock(file, answer, ...) file.locks = call(file.mount, answer, "lock", file.open, range(...))[1] end
 function File.unlock(file, answer, ...) call(file.mount, answer, "unlock", file.locks or D.fail("the file has no lock"), range(...)) end
 function File.truncate(file, answer, size) call(file.mount, answer, "truncate", file.open, count(size, "a size")) end
+function File.punch(file, answer, offset, length)
+  call(file.mount, answer, "punch", file.open, count(offset, "an offset"), count(length, "a length"))
+end
 function File.close(file, answer) call(file.mount, answer, "close", file.open) end
 
 local new_file = class("an open file", File, {"write(BYTES [, OFFSET])", "read([OFFSET [, LENGTH]])", "lock([OFFSET [, LENGTH]])",
-                                              "unlock([OFFSET [, LENGTH]])", "truncate(SIZE)", "close()"})
+                                              "unlock([OFFSET [, LENGTH]])", "truncate(SIZE)", "punch(OFFSET, LENGTH)", "close()"})
 
 -- ---- mounts ----
 
@@ -194,7 +197,8 @@ end
 
 function Mount.open(mount, answer, path, mode)
   if mode and mode ~= "r" and mode ~= "w" and mode ~= "x" then D.fail('a mode is "r", "w" or "x"') end
-  answer.file = new_file {mount = mount, open = call(mount, answer, "open " .. (mode or "r"), place(mount, answer, path))[1]}
+  local values = call(mount, answer, "open " .. (mode or "r"), place(mount, answer, path))
+  answer.file, answer.delegated = new_file {mount = mount, open = values[1]}, values[2] ~= ""
 end
 
 function Mount.stat(mount, answer, path)
@@ -225,7 +229,7 @@ function Mount.remove(mount, answer, path) call(mount, answer, "remove", place(m
 function Mount.crash(mount) core.drop_nfs(mount.number) end
 
 function Mount.move_to(mount, _, node)
-  core.connect_nfs(mount.number, D.check(node, "string", "a node"), mount.boots, mount.uid, mount.bucket)
+  core.connect_nfs(mount.number, D.check(node, "string", "a node"), mount.boots, mount.uid, mount.bucket, mount.delegations)
   mount.node = node
 end
 
@@ -246,9 +250,9 @@ local new_mount = class("an NFS client", Mount, {"open(PATH [, MODE])", "stat(PA
                                                  "crash()", "reboot()", "unmount()"})
 
 --- Returns the client and its state, or nil and the status.
-function D.mount(node, bucket, uid)
+function D.mount(node, bucket, uid, delegations)
   last_mount = last_mount + 1
-  local mount = {number = last_mount, node = node, bucket = bucket, boots = 0, uid = uid}
+  local mount = {number = last_mount, node = node, bucket = bucket, boots = 0, uid = uid, delegations = delegations}
   local client = new_mount(mount)
   local answer = client:reboot()
   if answer.ok then return client, mount end
@@ -256,15 +260,18 @@ function D.mount(node, bucket, uid)
   return nil, answer.status
 end
 
-D.verb("files(NODE, BUCKET [, {uid = N}])", 'Mounts a file bucket over NFS through a node or any "balancer". The client has :mkdir, :remove, :stat, '
+D.verb("files(NODE, BUCKET [, {uid = N, delegations = true}])",
+  'Mounts a file bucket over NFS through a node or any "balancer". The client has :mkdir, :remove, :stat, '
   .. ":acl and :list(PATH), :set_acl(PATH, TEXT), :rename and :link(FROM, TO), :move_to(NODE), :crash(), :reboot() and :unmount(). "
   .. ':open(PATH [, "r", "w" or "x"]).file has '
-  .. ":write(BYTES [, OFFSET]), :read, :lock and :unlock([OFFSET [, LENGTH]]), :truncate(SIZE) and :close(). An answer has .ok and .status.",
+  .. ":write(BYTES [, OFFSET]), :read, :lock and :unlock([OFFSET [, LENGTH]]), :truncate(SIZE), :punch(OFFSET, LENGTH) and :close(). "
+  .. "An answer has .ok and .status.",
   function(node, path, options)
     if last_mount >= mounts_max then D.fail("a run mounts at most %d times", mounts_max) end
-    local bucket, uid = D.bucket_name(path), count(D.options(options, {uid = "number"}).uid or 1000, "a uid")
+    options = D.options(options, {uid = "number", delegations = "boolean"})
+    local bucket, uid = D.bucket_name(path), count(options.uid or 1000, "a uid")
     D.used_buckets[bucket] = {node = D.check(node, "string", "a node"), uid = uid, windows = (D.used_buckets[bucket] or {}).windows or {}}
-    local client, status = D.mount(node, bucket, uid)
+    local client, status = D.mount(node, bucket, uid, options.delegations)
     if not client and status:find "PERM" then D.fail("cannot mount %s: run the shell as root, or export the bucket with --high-ports", path) end
     if not client then D.fail("cannot mount %s: %s; it must be a file bucket that is exported to this machine", path, status) end
     return client

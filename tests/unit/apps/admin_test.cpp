@@ -29,7 +29,7 @@ cache_control_actor::behavior_type fake_caches(cache_control_actor::pointer,
 }
 
 coherence_sampler_actor::behavior_type fake_sampler(coherence_sampler_actor::pointer) {
-  return {[](const cache_sample&) {},
+  return {[](const cache_sample&) {}, [](const lease_sample&) {},
           [](const get_staleness&) {
             staleness bucket{"bucket", 1, 200, 3, 2};
             bucket.p99_us = 41'000;

@@ -32,10 +32,24 @@ partition_router_actor::behavior_type fake_router(partition_router_actor::pointe
   };
 }
 
+struct fake_lease final : read_lease {
+  bool holds() const override { return holds_by_clock; }
+  bool is_recalled() const override { return false; }
+  partition_id partition() const override { return 1; }
+
+  bool holds_by_clock = false, is_confirmed = false;
+};
+
+lease_check_actor::behavior_type fake_holder(lease_check_actor::pointer /*self*/,
+                                             const fake_lease* lease) {
+  return {[lease](const check_leases&) { return leases_checked{lease->is_confirmed}; }};
+}
+
 struct CoherenceSampler : testing::Test {
   support::virtual_system world;
   leader at;
   std::vector<std::string> errors;
+  std::shared_ptr<fake_lease> lease = std::make_shared<fake_lease>();
   coherence_sampler_actor sampler;
 
   CoherenceSampler() {
@@ -44,6 +58,11 @@ struct CoherenceSampler : testing::Test {
     });
     coherence_sampler_options options;
     options.router = world.system.spawn(fake_router, &at);
+    options.lease_holder = world.system.spawn(fake_holder, lease.get());
+    options.query_for = [](const leased_item&) { return v1::RoutedQuery(); };
+    options.is_unchanged = [](const leased_item&, const v1::QueryReply& reply) {
+      return reply.unchanged();
+    };
     sampler = world.system.spawn(coherence_sampler, std::move(options));
     at.reply.mutable_change_age()->set_remembers_us(60'000'000);
   }
@@ -55,6 +74,10 @@ struct CoherenceSampler : testing::Test {
   }
   void serve(std::uint64_t tick) {
     caf::anon_send(sampler, cache_sample{"bucket", 1, "b", 0, tick, now(), 500ms});
+    world.run();
+  }
+  void serve_leased() {
+    caf::anon_send(sampler, lease_sample{1, {"file", "k", {.lease = lease}}});
     world.run();
   }
   staleness report() {
@@ -95,6 +118,23 @@ TEST_F(CoherenceSampler, X2SaysLoudlyWhatWasStalerThanItsBound) {
   EXPECT_EQ(report().violations, 1u);
   ASSERT_EQ(errors.size(), 1u);
   EXPECT_NE(errors[0].find("coherence.bound_exceeded"), std::string::npos);
+}
+
+TEST_F(CoherenceSampler, X2ALeaseThatHoldsAfterTheLeaderHasShownAChangeExceedsItsBound) {
+  serve_leased();  // changed, and no longer confirmed
+  lease->is_confirmed = true;
+  at.reply.set_unchanged(true);
+  serve_leased();
+  EXPECT_TRUE(at.asked.at(0).query().is_sample());
+  EXPECT_EQ(report().samples, 2U);
+  EXPECT_TRUE(errors.empty());
+  at.reply.set_unchanged(false);
+  serve_leased();
+  lease->is_confirmed = false;
+  lease->holds_by_clock = true;
+  serve_leased();
+  EXPECT_EQ(report().violations, 2U);
+  EXPECT_EQ(errors.size(), 2U);
 }
 
 TEST_F(CoherenceSampler, X2ALeaderThatDoesNotSayIsNoSample) {

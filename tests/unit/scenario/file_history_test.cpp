@@ -6,7 +6,6 @@
 namespace file_history_test {
 
 using namespace std::chrono_literals;
-using dunlin::scenario::file_call;
 using dunlin::scenario::finding;
 using dunlin::scenario::history;
 using testing::AllOf;
@@ -16,13 +15,17 @@ using texts = std::vector<std::string>;
 /// The top directory has the handle "top".
 class FileHistory : public testing::Test {
 protected:
-  FileHistory() { nfs.mounted("/b/", file("top"), now); }
+  using call = dunlin::scenario::nfs_record::on_reply;
+
+  FileHistory() { end(begin({"mount", "b"}), {file("top")}); }
 
   static std::string file(const std::string& handle) { return std::string(16, 's') + handle; }
 
-  file_call* begin(const texts& words) { return nfs.called("/b/", "n1", words, now); }
-  void end(file_call* call, const texts& values = {}, const std::string& status = "OK") {
-    nfs.answered(*call, status, values, now);
+  call begin(const texts& words, std::int64_t client = 1) {
+    return nfs.called({client, "/b/", "n1"}, words, now);
+  }
+  void end(const call& begun, const texts& values = {}, const std::string& status = "OK") {
+    begun(status, values, now);
   }
   void create(const std::string& name, const std::string& handle, const std::string& in = "top") {
     end(begin({"open x", file(in), name}), {file(handle)});
@@ -33,8 +36,7 @@ protected:
   void misses(const std::string& name) {
     end(begin({"look_up", file("top"), name}), {}, "ERR_NOENT");
   }
-  file_call* begin_write(const std::string& handle, std::uint64_t offset,
-                         const std::string& bytes) {
+  call begin_write(const std::string& handle, std::uint64_t offset, const std::string& bytes) {
     return begin({"write", file(handle), std::to_string(offset), bytes});
   }
   void reads(const std::string& handle, const std::string& bytes, std::uint64_t offset = 0) {
@@ -47,6 +49,16 @@ protected:
     const auto number = calls.called(
         {"/b/" + key, writes ? "write" : "get", writes, writes ? md5 : std::nullopt}, now);
     calls.answered(number, history::outcome::done, writes ? std::nullopt : md5, "200", now, {});
+  }
+
+  void s3_lists(const texts& keys) { calls.listed("/b/", keys, "list", calls.in_order(now), now); }
+
+  /// Each client's lease lasts for 10 s after its last lock.
+  void locks(std::int64_t client, int offset, int length, const std::string& status = "OK") {
+    const auto begun =
+        begin({"lock", file("F"), std::to_string(offset), std::to_string(length)}, client);
+    nfs.locks.renewed(client, now + 10s, now);
+    end(begun, {file("F")}, status);
   }
 
   /// Returns the text of all findings.
@@ -110,7 +122,7 @@ TEST_F(FileHistory, FindsAListingThatLacksANameOrInventsOne) {
 
 TEST_F(FileHistory, DoesNotJudgeAListingDuringWhichANameChanges) {
   create("a", "A");
-  auto* listing = begin({"list", file("top")});
+  const auto listing = begin({"list", file("top")});
   end(begin({"rename", file("top"), "a", file("top"), "z"}));
   end(listing, {"a", "z"});
   EXPECT_EQ(findings(), "");
@@ -131,7 +143,7 @@ TEST_F(FileHistory, ResolvesRacesOnManyFilesThatAreReadOnlyAtTheEnd) {
   for (int number = 0; number < 300; ++number) {
     const auto name = std::to_string(number);
     create(name, name);
-    auto *one = begin_write(name, 0, "one"), *two = begin_write(name, 0, "two");
+    const auto one = begin_write(name, 0, "one"), two = begin_write(name, 0, "two");
     end(one);
     end(two);
   }
@@ -179,6 +191,69 @@ TEST_F(FileHistory, U3_SaysThatItJudgedNothingAndWhy) {
             "`file_bucket` in this run)");
   calls.leave_out("/b/copy", "changed by `request`");
   EXPECT_THAT(calls.judge(false).text(), HasSubstr("/b/ not judged (changed by `request`)"));
+}
+
+TEST_F(FileHistory, X5_FindsTwoHoldersOfOneByte) {
+  create("file", "F");
+  locks(1, 0, 10);
+  locks(2, 10, 10);
+  locks(2, 5, 1, "ERR_DENIED");
+  end(begin({"unlock", file("F"), "0", "10"}));
+  locks(2, 5, 1);
+  now += 11s;  // the second client may have lost its locks
+  locks(1, 15, 1);
+  EXPECT_EQ(findings(), "");
+  EXPECT_THAT(calls.judge(false).text(), HasSubstr("5 lock requests judged"));
+  locks(3, 12, 4);
+  EXPECT_THAT(findings(), AllOf(HasSubstr("lock /b/file, bytes 15 to 15, by client 1"),
+                                HasSubstr("bytes 12 to 15, by client 3")));
+}
+
+TEST_F(FileHistory, X5_FindsADenialWithoutAHolder) {
+  create("file", "F");
+  locks(1, 0, 10, "no answer");
+  locks(2, 0, 1, "ERR_DENIED");
+  locks(1, 20, 10);
+  const auto closing = begin({"close", file("F")});
+  locks(2, 20, 1, "ERR_DENIED");
+  end(closing);
+  EXPECT_EQ(findings(), "");
+  locks(2, 20, 1, "ERR_DENIED");
+  EXPECT_THAT(findings(), HasSubstr("DENIED, although no other client"));
+}
+
+TEST_F(FileHistory, X5_FindsADirectoryThatMovesIntoItself) {
+  end(begin({"mkdir", file("top"), "a"}), {file("A")});
+  end(begin({"mkdir", file("A"), "b"}), {file("B")});
+  end(begin({"rename", file("top"), "a", file("B"), "a"}));
+  EXPECT_THAT(findings(), HasSubstr("rename /b/a to /b/a/b/a"));
+}
+
+TEST_F(FileHistory, X5_FindsAFileThatAnS3ListingLacks) {
+  create("one", "1");
+  s3_lists({"one"});
+  create("two", "2");
+  s3_lists({"one", "two"});
+  EXPECT_EQ(findings(), "");
+  create("three", "3");
+  s3_lists({"one", "two"});
+  EXPECT_THAT(findings(), HasSubstr("/b/three: list: not listed"));
+}
+
+TEST_F(FileHistory, X5_ACacheMayLackAWriteUntilItsBoundAfterTheClose) {
+  const auto hits_nothing = [this] {
+    calls.answered(calls.called({"/b/file", "get"}, now), history::outcome::done, {}, "", now, 2s);
+  };
+  create("file", "F");
+  now += 10s;
+  hits_nothing();
+  end(begin({"close", file("F")}));
+  now += 1s;
+  hits_nothing();
+  EXPECT_EQ(findings(), "");
+  now += 2s;
+  hits_nothing();
+  EXPECT_THAT(findings(), HasSubstr("/b/file: get"));
 }
 
 }  // namespace file_history_test

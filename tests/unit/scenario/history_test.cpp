@@ -47,6 +47,24 @@ protected:
   history::time now{};
 };
 
+TEST_F(ScenarioHistory, X5_AListingReadsEachKeyThatTheRunHasWritten) {
+  const auto list = [this](const std::vector<std::string>& keys) {
+    calls.listed("/b/", keys, "list", calls.in_order(now), now += 20ms);
+  };
+  put("1", outcome::unknown);
+  list({"foreign"});
+  list({"foreign", "k"});
+  EXPECT_THAT(calls.judge(false).findings, IsEmpty());
+  EXPECT_THAT(calls.judge(false).text(), HasSubstr("2 listings judged"));
+  list({});
+  EXPECT_THAT(only_finding().text(), HasSubstr("list: not listed"));
+}
+
+TEST_F(ScenarioHistory, X5_AListingHasEachKeyOnceAndInOrder) {
+  calls.listed("/b/", {"a", "b", "b"}, "list", now, now);
+  EXPECT_EQ(only_finding().is, finding::kind::listing);
+}
+
 TEST_F(ScenarioHistory, ShowsThreeCallsOfAThousandForAStaleRead) {
   write_and_read(0, 300);
   get("v298");
