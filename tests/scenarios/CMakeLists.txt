@@ -16,14 +16,16 @@ foreach(file ${scenarios})
   set_tests_properties(scenario.${name}.2 PROPERTIES LABELS slow)
 endforeach()
 
-# These look for races, and one sleeps for hours. tools/scenarios --planted shows what they find.
+# These look for races in files. tools/scenarios --planted shows what they find.
 file(GLOB scenarios CONFIGURE_DEPENDS files/*.lua)
 foreach(file ${scenarios})
   get_filename_component(name ${file} NAME_WE)
-  add_test(NAME scenario.${name}.1 COMMAND dunlin run ${CMAKE_CURRENT_SOURCE_DIR}/files/cluster.toml ${file} --seed 1 --seeds 1 --jobs 1)
+  add_test(NAME scenario.${name}.1 COMMAND dunlin run ${CMAKE_CURRENT_SOURCE_DIR}/files/cluster.toml ${file} --seed 1)
   set_tests_properties(scenario.${name}.1 PROPERTIES PROCESSORS 2 LABELS slow)
 endforeach()
-set_tests_properties(scenario.pages_outlast_the_collector.1 PROPERTIES LABELS "slow;extended")
+add_test(NAME scenario.pages_outlast_the_collector.1 WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/pages
+  COMMAND dunlin run cluster.toml pages_outlast_the_collector.lua --seed 1 --limit 30h)
+set_tests_properties(scenario.pages_outlast_the_collector.1 PROPERTIES LABELS "slow;extended" TIMEOUT 900)
 
 # `dunlin run` and the simulated shell, as people use and misuse them.
 add_test(NAME scenario_runner COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/runner_test.py -v)

@@ -65,7 +65,7 @@ inline partition_router_actor::behavior_type fake_router(partition_router_actor:
 inline coherence_sampler_actor::behavior_type fake_sampler(coherence_sampler_actor::pointer,
                                                            std::vector<cache_sample>* heard) {
   return {[heard](const cache_sample& sample) { heard->push_back(sample); },
-          [](const get_staleness&) { return staleness_report{}; }};
+          [](const lease_sample&) {}, [](const get_staleness&) { return staleness_report{}; }};
 }
 
 struct got {
