@@ -16,6 +16,7 @@ constexpr int first_recalls = 1;
 static std::string files_with_queues(const std::string& metadata) {
   auto text = files_topology();
   text.insert(text.rfind("\"database\""), "\"queue\", ");
+  text.insert(0, "[cache]\nsamples_per_second = 0\n");  // a sample asks the leader
   return text.insert(text.find("partitions"), metadata);
 }
 

@@ -75,7 +75,7 @@ private:
     watching::positions all;
     std::vector<std::string> first_keys;
     for (auto key = prefix; first_keys.size() < watched_partitions_max;) {
-      first_keys.push_back(key);
+      first_keys.push_back(key.empty() ? files::shard_key(0) : key);
       // This query names the key at which the partition ends, however many objects it has.
       const auto query = sizes::protocol.query(scope_.bucket_id, key, {});
       const auto reply = co_await ask(c_, route, query);

@@ -19,7 +19,7 @@ local function expect_hit(body)
   sleep "2500ms"
   eventually("10s", "the cache has " .. body, function()
     local answer = flags:get "/config/app/flags"
-    return answer.hit and answer.body == body
+    return flags:stats().proven and answer.hit and answer.body == body
   end)
 end
 

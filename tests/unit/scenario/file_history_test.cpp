@@ -55,10 +55,9 @@ protected:
 
   /// Each client's lease lasts for 10 s after its last lock.
   void locks(std::int64_t client, int offset, int length, const std::string& status = "OK") {
-    const auto begun =
-        begin({"lock", file("F"), std::to_string(offset), std::to_string(length)}, client);
     nfs.locks.renewed(client, now + 10s, now);
-    end(begun, {file("F")}, status);
+    end(begin({"lock", file("F"), std::to_string(offset), std::to_string(length)}, client),
+        {file("F")}, status);
   }
 
   /// Returns the text of all findings.
