@@ -74,13 +74,15 @@ static task<void> return_loans(cluster_client& cluster, const std::string& bucke
   }
 }
 
-static task<void> end_old_announcements(cluster_client& cluster, const std::string& bucket_id) {
+/// This resets the bucket's watches.
+static task<void> end_announcements(cluster_client& cluster, const std::string& bucket_id,
+                                    std::chrono::milliseconds older_than) {
   v1::PartitionQuery query;
   query.mutable_get_bucket_rules()->set_bucket_id(bucket_id);
   auto asking = answered(cluster.ask(cluster_io::to_bucket(bucket_id), query));
   const auto found = co_await asking;
   if (!found.rules().has_watched_ms() ||
-      std::abs(found.leader_time_ms() - found.rules().watched_ms()) < watched_life.count())
+      std::abs(found.leader_time_ms() - found.rules().watched_ms()) < older_than.count())
     co_return;
   v1::Command command;
   command.mutable_set_bucket_rules()->set_bucket_id(bucket_id);
@@ -185,7 +187,8 @@ task<void> janitor::expire_keepers(cluster_client& cluster, const std::string& b
 
 task<janitor::absences> janitor::evict_holders(cluster_client& cluster,
                                                const std::string& bucket_id,
-                                               std::uint64_t& delegations) {
+                                               std::uint64_t& delegations,
+                                               std::set<std::uint64_t>& silent) {
   const auto& before = absences_[bucket_id];
   absences now;
   for (survey_pages pages{cluster, bucket_id, Survey::HOLDERS}; pages.has_more;) {
@@ -193,6 +196,7 @@ task<janitor::absences> janitor::evict_holders(cluster_client& cluster,
     for (const auto& one : page.found()) {
       const auto client = rpc::reader(one.rest()).u64();
       delegations += payload_of<Holder>(one).delegations();
+      if (spared_.contains(client) && payload_of<Holder>(one).states() > 0) silent.insert(client);
       if (before.contains(client)) {
         now[client] = before.at(client) >= slot_afterlife ? time{} : before.at(client) + interval_;
         if (now[client] >= slot_afterlife)
@@ -217,14 +221,18 @@ task<void> janitor::clean_bucket(cluster_client& cluster, const v1::BucketRecord
   try {
     co_await expire_keepers(cluster, bucket.id());
     std::uint64_t delegations = 0;
-    auto absent = co_await evict_holders(cluster, bucket.id(), delegations);
+    std::set<std::uint64_t> silent;
+    auto absent = co_await evict_holders(cluster, bucket.id(), delegations, silent);
     seen[bucket.id()] = std::move(absent);
+    // A silent client may keep a changed file open for a day, and no cache should wait for that.
+    const auto has_no_new = std::ranges::includes(silent_holders_[bucket.id()], silent);
+    co_await end_announcements(cluster, bucket.id(), has_no_new ? watched_life : time{});
+    silent_holders_[bucket.id()] = std::move(silent);
     co_await recalls_.look_at(cluster, bucket, delegations);
     co_await chains.forget_decisions(cluster, bucket.id());
     co_await finish_chores(cluster, bucket);
     co_await return_loans(cluster, bucket.id());
     co_await sort_directories(cluster, bucket.id());
-    co_await end_old_announcements(cluster, bucket.id());
     run.add(1);
   } catch (const jobs::failure& met) {
     // A large removal takes several rounds, and a bucket that is being deleted may be sealed.
@@ -251,6 +259,7 @@ task<void> janitor::run_round(cluster_client& cluster, jobs::progress& run) {
       buckets_, run, [&](const auto& one) { return clean_bucket(cluster, one, seen, run); });
   co_await cleaning;
   absences_ = std::move(seen);
+  std::erase_if(silent_holders_, [](const auto& one) { return one.second.empty(); });
   co_await recalls_.end_round(cluster, buckets_);
 }
 

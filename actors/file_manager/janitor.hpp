@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 
 namespace dunlin::files {
 
@@ -40,9 +41,9 @@ private:
   void show_spared();
   task<void> clean_bucket(cluster_client& cluster, const v1::BucketRecord& bucket,
                           std::map<std::string, absences>& seen, jobs::progress& run);
-  /// Also counts the bucket's delegations.
+  /// Also counts the bucket's delegations, and names the silent clients that have state in it.
   task<absences> evict_holders(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t& delegations);
+                               std::uint64_t& delegations, std::set<std::uint64_t>& silent);
 
   time interval_;
   metrics& counts_;
@@ -51,6 +52,8 @@ private:
   std::map<std::uint64_t, silence> clients_;
   std::map<std::uint64_t, Client> spared_;
   std::map<std::string, absences> absences_;
+  /// By bucket, the silent clients for which its watches have been reset.
+  std::map<std::string, std::set<std::uint64_t>> silent_holders_;
   std::vector<v1::BucketRecord> buckets_;
 };
 

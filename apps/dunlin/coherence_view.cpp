@@ -84,9 +84,10 @@ std::string staleness_of(const std::vector<coherence_answer>& answers) {
     if (get("samples_total") + get("samples_unanswered_total") == 0) return {};
     const auto exceeded = get("bound_exceeded_total");
     const auto bound = one.mode() == "validated" ? 0 : get("staleness_max_ms");
+    const auto age = [&](const char* name) { return bound == 0 ? "-" : show_us(get(name)); };
     return fmt::format(row, fmt::format("{} ms", bound), get("samples_total"), get("stale_total"),
-                       get("stale_unsure_total"), show_us(get("staleness_p50_us")),
-                       show_us(get("staleness_p99_us")), show_us(get("staleness_max_us")),
+                       get("stale_unsure_total"), age("staleness_p50_us"), age("staleness_p99_us"),
+                       age("staleness_max_us"),
                        exceeded == 0 ? "0" : fmt::format("{}: SEE THE LOG", exceeded));
   });
 }
@@ -162,7 +163,7 @@ std::string messages_a_write(const std::vector<coherence_answer>& answers) {
   }
   return writes == 0
              ? std::string()
-             : fmt::format("\nmessages to caches a write: {:.2f} ({} of {} announced changes)\n",
+             : fmt::format("\nmessages to caches a write: {:.2f} ({} for {} announced changes)\n",
                            static_cast<double>(messages) / static_cast<double>(writes), messages,
                            writes);
 }

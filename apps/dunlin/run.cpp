@@ -84,7 +84,10 @@ int perform(worlds::world& world, const run_wishes& wish, const std::string& scr
     return failed;
   }
   if (!said.proved_something) {
-    conclude("undecided: it proved nothing; let it expect(…) something, or write a key");
+    conclude(
+        "undecided: it proved nothing; let it expect(…) something, or write a key that is "
+        "judged (" +
+        said.proof + ")");
     return failed;
   }
   conclude(fmt::format("passed: {} {}", said.proof, where()));

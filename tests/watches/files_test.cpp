@@ -88,6 +88,15 @@ TEST_F(WatchedFiles, Q7_AnOpenFromBeforeTheWatchAnnouncesEachWrite) {
   EXPECT_THAT(heard(), ElementsAre("log"));
 }
 
+TEST_F(WatchedFiles, Q7_AWriterThatFallsSilentResetsTheWatchesOnce) {
+  heard();
+  run(client.write(run(client.open(root, "never closed")), 0, "text"));
+  cluster.time().run_for(160s);
+  EXPECT_THAT(heard(), ElementsAre("*"));
+  cluster.time().run_for(40s);
+  EXPECT_THAT(heard(), IsEmpty());
+}
+
 TEST_F(WatchedFiles, Q7_AnnouncementsEndAfterADayAndARunningWatchStartsThemAgain) {
   heard();
   v1::Command long_ago;

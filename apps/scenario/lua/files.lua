@@ -165,7 +165,7 @@ end
 local function range(offset, length) return count(offset or 0, "an offset"), length and count(length, "a length") or to_the_end end
 
 function File.lock(file, answer, ...) file.locks = call(file.mount, answer, "lock", file.open, range(...))[1] end
-function File.unlock(file, answer, ...) call(file.mount, answer, "unlock", file.locks or D.fail("the file has no lock"), range(...)) end
+function File.unlock(file, answer, ...) if file.locks then call(file.mount, answer, "unlock", file.locks, range(...)) end end
 function File.truncate(file, answer, size) call(file.mount, answer, "truncate", file.open, count(size, "a size")) end
 function File.punch(file, answer, offset, length)
   call(file.mount, answer, "punch", file.open, count(offset, "an offset"), count(length, "a length"))

@@ -70,7 +70,7 @@ TEST(CoherenceView, X2TellsHowEntriesDiedHowStaleAnswersWereAndWhatItCost) {
   EXPECT_THAT(text, HasSubstr("expiry 1, gap 2"));
   EXPECT_THAT(text, HasSubstr("1000 ms       60       2       0"));
   EXPECT_THAT(text, HasSubstr("42 ms"));
-  EXPECT_THAT(text, HasSubstr("messages to caches a write: 3.00 (90 of 30 announced changes)"));
+  EXPECT_THAT(text, HasSubstr("messages to caches a write: 3.00 (90 for 30 announced changes)"));
   auto broken = example();
   assembly::add_figure(*broken.mutable_caches(0)->mutable_figures(), "bound_exceeded_total", 1);
   EXPECT_THAT(commands::coherence_text(two_nodes(), {{broken, {}}}), HasSubstr("1: SEE THE LOG"));
