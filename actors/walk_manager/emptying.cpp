@@ -157,7 +157,10 @@ private:
         throw jobs::failure{std::string(one.text_of("Message"))};
       if (code == "PreconditionFailed") to.is_outdated = true;
       if (!is_gone(code))
-        refused[{one.text_of("Key"), one.text_of("VersionId")}] = one.text_of("Message");
+        refused[{one.text_of("Key"), one.text_of("VersionId")}] =
+            holds_files_ && code == "OperationAborted"
+                ? std::string_view("it has a quota, or an NFS client denies writers")
+                : one.text_of("Message");
     }
     for (const auto* one : batch) {
       const auto found = refused.find({one->key(), version_of(*one)});

@@ -32,6 +32,11 @@ class Pinning(unittest.TestCase):
         self.run_ok("bucket create", "files", "--files", "--class", "east")
         self.assertRegex(self.run_ok("policy show", "objects"), "pinned to +zone=a, with the metadata")
 
+        self.run_ok("class add", "west", "--copies", "2", "--labels", "zone=b")
+        half = dunlin("bucket", "create", self.cluster.file, "half", "--class", "west")
+        self.assertEqual(half.returncode, 0, half.stderr)
+        self.assertIn("pinned to zone=b, but NOT the metadata", half.stderr)
+
         s3 = self.cluster.s3("n1")
         s3.create_bucket(Bucket="loose")
         stored = {(bucket, f"private-key-{number}"): b"private-bytes" * (1 if number % 2 else 9000)

@@ -26,7 +26,10 @@ protected:
     token = document.at("token").as_string();
     if (document.at("reset").as_bool()) return {"*"};
     EXPECT_TRUE(document.contains("proven_ms"));
-    return boost::json::value_to<std::set<std::string>>(document.at("changed"));
+    std::set<std::string> keys;
+    for (const auto& key : document.at("changed").as_array())
+      keys.emplace(key.as_string());
+    return keys;
   }
 
   void store(const nfs::remote_file& directory, const std::string& name) {

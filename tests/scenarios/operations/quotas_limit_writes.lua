@@ -17,3 +17,8 @@ expect(file:write(("x"):rep(50000)).ok and file:write(("y"):rep(60000), 50000).s
 expect(quota("/volumes/small").bytes_max == 100000 and directory_quotas("/volumes")[1].path == "/volumes/small", "the quota is not listed")
 set_quota "/volumes/small"
 expect(file:write(("z"):rep(60000), 50000).ok, "the quota has stayed")
+
+file_bucket "/emptied"
+store:put("/emptied/kept/", "")
+set_quota("/emptied/kept", {bytes_max = 1000})
+expect(empty_bucket("/emptied").first_left[1].reason:find "it has a quota", "an emptying does not say why it leaves the directory")
