@@ -180,9 +180,11 @@ int connect_nfs(lua_State* lua, backstage& of) {
     known->second->who.node = text_at(lua, 2);
     return 0;
   }
-  const auto made = std::make_shared<nfs_mount>(
-      of.world, of.nfs_calls.locks, fmt::format("shell {:x}/{}", of.options.holder, number),
-      luaL_checkinteger(lua, 3));
+  // The name decides the ids of the requests, so a random one would keep a seed from replaying.
+  const auto shell = of.world.simulated() ? of.options.seed : of.options.holder;
+  const auto made = std::make_shared<nfs_mount>(of.world, of.nfs_calls.locks,
+                                                fmt::format("shell {:x}/{}", shell, number),
+                                                luaL_checkinteger(lua, 3));
   made->client.uid = made->client.gid = luaL_checkinteger(lua, 4);
   made->client.takes_callbacks = lua_toboolean(lua, 6) != 0;
   made->who = {number, "/" + text_at(lua, 5) + "/", text_at(lua, 2)};

@@ -190,6 +190,10 @@ class Replay(InFolder):
         self.assertEqual(runs[0], runs[1])
         self.assertNotEqual(runs[0], runs[2])
 
+    def test_a_seed_with_an_nfs_client_replays_too(self):
+        script = 'file_bucket "/tree" files("n1", "/tree"):mkdir "a"'
+        self.assertEqual(*(self.ends(0, script, on=LAPTOP, options=("--seed", "5", "--log")) for _ in "12"))
+
     def test_many_seeds_end_with_the_command_that_replays_the_first_failure(self):
         said = self.ends(1, 'expect(chance(0.7), "bad luck")', "seeds from 1 on have passed", options=("--seed", "1", "--seeds", "50"))
         words = shlex.split(said.splitlines()[-1].removeprefix("replay: dunlin "), comments=True)
