@@ -30,6 +30,7 @@ knobs lending_cluster(bool by_clock) {
                 fmt::format("nfs = \"127.0.0.1:{}\"\n", 7900 + number));
   for (const auto* type : {"bucket", "user", "policy"})
     text += fmt::format("[cache.{}]\nstaleness_max = \"30s\"\n", type);
+  text += "[cache]\nsamples_per_second = 0\n";  // a sample's query would disturb the scripts
   text += "[[target]]\nname = 'hook'\nurl = 'amqp://127.0.0.1'\nbuckets = '*'\n";
   return shape;
 }
