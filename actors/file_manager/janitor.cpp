@@ -15,7 +15,7 @@ static constexpr std::chrono::hours courtesy_for_removed_files{1};
 static constexpr std::size_t spared_clients_max = 4096;
 /// The other work of a round waits while a renamed directory gets so many calls.
 static constexpr int move_reports_max = 8;
-/// Announcing its paths slows a bucket down. A watch that still runs then starts it again.
+/// A bucket announces its paths for so long, because that slows it. A running watch starts again.
 static constexpr std::chrono::milliseconds watched_life = std::chrono::hours(24);
 
 static task<void> finish_chores(cluster_client& cluster, const v1::BucketRecord& bucket) {
@@ -74,7 +74,7 @@ static task<void> return_loans(cluster_client& cluster, const std::string& bucke
   }
 }
 
-/// This resets the bucket's watches.
+/// Ends the announcements of a watched bucket if they are that old, which resets its watches.
 static task<void> end_announcements(cluster_client& cluster, const std::string& bucket_id,
                                     std::chrono::milliseconds older_than) {
   v1::PartitionQuery query;
@@ -88,7 +88,8 @@ static task<void> end_announcements(cluster_client& cluster, const std::string& 
   command.mutable_set_bucket_rules()->set_bucket_id(bucket_id);
   command.mutable_set_bucket_rules()->mutable_rules()->set_watched_ms(0);
   auto ending = answered(cluster.execute(cluster_io::to_bucket(bucket_id), command));
-  co_await ending;
+  const auto reply = co_await ending;
+  if (reply.status() != v1::CommandReply::OK) throw unanswered{ec::unavailable};
 }
 
 janitor::janitor(time interval, metrics& counts, lease_options options)
@@ -224,15 +225,16 @@ task<void> janitor::clean_bucket(cluster_client& cluster, const v1::BucketRecord
     std::set<std::uint64_t> silent;
     auto absent = co_await evict_holders(cluster, bucket.id(), delegations, silent);
     seen[bucket.id()] = std::move(absent);
-    // A silent client may keep a changed file open for a day, and no cache should wait for that.
-    const auto has_no_new = std::ranges::includes(silent_holders_[bucket.id()], silent);
-    co_await end_announcements(cluster, bucket.id(), has_no_new ? watched_life : time{});
-    silent_holders_[bucket.id()] = std::move(silent);
     co_await recalls_.look_at(cluster, bucket, delegations);
     co_await chains.forget_decisions(cluster, bucket.id());
     co_await finish_chores(cluster, bucket);
     co_await return_loans(cluster, bucket.id());
     co_await sort_directories(cluster, bucket.id());
+    // A silent client may keep a changed file open for a day, and no cache should wait for that.
+    // This comes last, because a full disk may refuse it, and the chores above free space.
+    const auto has_no_new = std::ranges::includes(silent_holders_[bucket.id()], silent);
+    co_await end_announcements(cluster, bucket.id(), has_no_new ? watched_life : time{});
+    silent_holders_[bucket.id()] = std::move(silent);
     run.add(1);
   } catch (const jobs::failure& met) {
     // A large removal takes several rounds, and a bucket that is being deleted may be sealed.
