@@ -4,6 +4,8 @@
 
 #include <boost/json.hpp>
 
+#include <fnmatch.h>
+
 #include <algorithm>
 
 namespace dunlin::audit {
@@ -46,9 +48,10 @@ bool restrict_to(json::object& one, std::string_view account) {
 class matcher {
 public:
   explicit matcher(const Filter& by) : by_(by) {
-    for (const auto* text : {&by.request_id(), &by.caller(), &by.prefix(), &by.bucket(),
-                             &by.operation(), &by.tenant(), &by.service()})
+    for (const auto* text :
+         {&by.request_id(), &by.caller(), &by.prefix(), &by.bucket(), &by.tenant(), &by.service()})
       if (!text->empty()) needles_.push_back(escaped(*text));
+    if (!by.operation().empty() && !is_pattern_) needles_.push_back(escaped(by.operation()));
     if (by.denied()) needles_.emplace_back(R"("category":"denial")");
     if (by.failed()) needles_.emplace_back(R"("error":")");
   }
@@ -65,12 +68,18 @@ public:
     const auto is = [&](std::string_view member, const std::string& wanted) {
       return wanted.empty() || text_in(&one, member) == wanted;
     };
-    return is("bucket", by_.bucket()) && is("operation", by_.operation()) &&
+    return is("bucket", by_.bucket()) &&
+           (is_pattern_ ? fits_pattern(one) : is("operation", by_.operation())) &&
            is("service", by_.service()) && is("request_id", by_.request_id()) &&
            (by_.caller().empty() || has_caller(one)) && (by_.prefix().empty() || has_key(one));
   }
 
 private:
+  bool fits_pattern(const json::value& one) const {
+    const std::string operation(text_in(&one, "operation"));
+    return fnmatch(by_.operation().c_str(), operation.c_str(), FNM_CASEFOLD) == 0;
+  }
+
   bool has_caller(const json::value& one) const {
     return has_name(text_in(&one, "caller"), by_.caller()) ||
            text_in(&one, "access_key") == by_.caller() ||
@@ -87,6 +96,7 @@ private:
   }
 
   const Filter& by_;
+  bool is_pattern_ = by_.operation().contains('*');
   std::vector<std::string> needles_;
 };
 

@@ -21,6 +21,23 @@ core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
 
+constexpr auto stale_notice = "stale cache";
+
+void post_stale(self_pointer self, const std::string& type) {
+  self->state.options.board->post(
+      stale_notice, notices::kind::other,
+      "a cache of the type " + type +
+          " has served an item beyond its bound of staleness; see dunlin coherence");
+  self->state.trouble_ends = now(self) + std::chrono::minutes(10);
+}
+
+void withdraw_old_trouble(self_pointer self) {
+  auto& ends = self->state.trouble_ends;
+  if (!ends || now(self) < *ends) return;
+  self->state.options.board->withdraw(stale_notice);
+  ends.reset();
+}
+
 v1::RoutedQuery question_of(const cache_sample& sample, std::chrono::milliseconds timeout) {
   v1::RoutedQuery made;
   made.mutable_route()->set_partition(sample.partition);
@@ -45,7 +62,8 @@ void hear(self_pointer self, core::request_id request, const cache_sample& sampl
   if (!found) return;
   if (const auto& watch = self->state.options.watch)
     watch({sample, found->next_tick, found->at_least, found->at_most});
-  if (!found->violation) return;
+  if (!found->violation) return withdraw_old_trouble(self);
+  post_stale(self, sample.type);
   log::error("coherence.bound_exceeded", {{"type", sample.type},
                                           {"service", sample.service},
                                           {"tick", sample.tick},
@@ -72,7 +90,8 @@ void take(self_pointer self, const cache_sample& sample) {
 void conclude(self_pointer self, core::request_id request, const lease_sample& sample,
               bool is_stale) {
   self->state.core->on_compared(request, is_stale);
-  if (!is_stale) return;
+  if (!is_stale) return withdraw_old_trouble(self);
+  post_stale(self, std::string(sample.served.type));
   log::error("coherence.bound_exceeded", {{"type", sample.served.type},
                                           {"service", sample.service},
                                           {"partition", sample.served.answer.partition},

@@ -6,6 +6,7 @@
 #include "messages/coherence.hpp"
 #include "messages/lease_holder.hpp"
 #include "messages/partition.hpp"
+#include "runtime/observe/notices.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -18,6 +19,7 @@ namespace dunlin {
 
 struct coherence_sampler_options {
   partition_router_actor router;
+  std::shared_ptr<notices> board = std::make_shared<notices>();
   sampler_core::limits limits;
   std::chrono::milliseconds ask_timeout{2'000};
   /// Hears of each that was judged; for simulation. Empty: nobody.
@@ -33,6 +35,7 @@ struct coherence_sampler_options {
 struct coherence_sampler_state {
   coherence_sampler_options options;
   std::unique_ptr<sampler_core> core;
+  std::optional<sampler_core::time> trouble_ends;
   static inline const char* name = "coherence_sampler";
 };
 

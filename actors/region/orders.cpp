@@ -156,6 +156,15 @@ task<void> leave(embassy& at) {
   if (status != v1::CommandReply::OK) throw cannot("this cluster has no other home to leave");
 }
 
+task<void> probe(embassy& at, std::string name) {
+  const auto others = other_joined_regions(co_await at.look());
+  const auto found = std::ranges::find(others, name, &v1::Region::name);
+  if (found == others.end()) throw cannot("no other region of this name has joined");
+  const auto reply = co_await at.exchange_news(*found);
+  if (!reply) throw cannot("none of its gates answers");
+  at.expect_usable(*found, *reply);
+}
+
 void describe(const v1::WorldState& state, v1::RegionReport& to) {
   static constexpr std::array states{"invited", "joined", "revoked"};
   if (state.has_world()) to.set_region(state.self());
@@ -194,11 +203,13 @@ task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order) {
       co_await announce_authorities(at, order);
     else if (action == "leave")
       co_await leave(at);
+    else if (action == "probe")
+      co_await probe(at, order.region());
     else if (action != "list")
       throw cannot(
           "the action is one of list, invite, check, join, revoke, readmit, leave, plan, promote, "
-          "authorities");
-    if (action != "list")
+          "authorities, probe");
+    if (action != "list" && action != "probe")
       log::info("region.ordered", {{"action", action}, {"region", order.region()}});
     const auto state = co_await at.look();
     describe(state, report);

@@ -174,8 +174,9 @@ task<data_key> open_data_key(context& c, const v1::Encryption& stored, std::stri
   const auto given = customer_key(c.request());
   const bool needed = !stored.wrapped_key().empty() && stored.sealed_by().empty();
   if (needed == given.empty())
-    throw error("InvalidRequest", needed ? "This is encrypted with a key of yours: send that key."
-                                         : "This is not encrypted with a key of yours: send none.");
+    throw error("InvalidRequest",
+                needed ? "This is encrypted with a client's key (SSE-C): send that key."
+                       : "This is not encrypted with a key of yours: send none.");
   if (stored.wrapped_key().empty()) co_return data_key();
   if (needed) {
     auto secret = crypto::unwrap_key(given, stored.wrapped_key());

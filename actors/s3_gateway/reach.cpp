@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/reach.hpp"
 
 #include "actors/s3_gateway/acl/requests.hpp"
+#include "actors/s3_gateway/files/snapshot_keys.hpp"
 
 namespace dunlin::s3 {
 
@@ -46,7 +47,10 @@ void reach::add_examples(const policy::document& from) {
     }
 }
 
-bool reach::may(const permission& wanted) const { return policies_allow(c_, on_, wanted); }
+bool reach::may(const permission& wanted) const {
+  const auto in_snapshot = judge_snapshot(c_, on_, wanted);
+  return in_snapshot ? *in_snapshot : policies_allow(c_, on_, wanted);
+}
 
 std::vector<std::string> reach::names_for(std::string_view action, const std::string& head,
                                           const std::string& kind) const {
@@ -64,8 +68,10 @@ bool reach::may_in(std::string_view action, const std::string& folder) const {
            key.find('/', folder.size()) == std::string::npos &&
            may({action, policy::object_arn(c_.bucket.name(), key)});
   };
+  const auto top = snapshot_top_of(c_, folder);
   return may_on(folder + 'x') || std::ranges::any_of(keys_, [&](const example& one) {
-           return may_on((folder.starts_with(one.fixed) ? folder : one.fixed) + one.rest);
+           const auto fixed = top + one.fixed;
+           return may_on((folder.starts_with(fixed) ? folder : fixed) + one.rest);
          });
 }
 
@@ -79,11 +85,11 @@ bool reach::may_use(const std::string& folder) const {
   return may_list(folder) || may_in("s3:GetObject", folder) || may_in("s3:PutObject", folder);
 }
 
-std::vector<std::string> reach::folders() const {
+std::vector<std::string> reach::folders(const std::string& top) const {
   std::set<std::string> named;
   for (const auto& one : keys_)
     if (const auto slash = one.fixed.rfind('/'); slash != std::string::npos)
-      named.insert(one.fixed.substr(0, slash + 1));
+      named.insert(top + one.fixed.substr(0, slash + 1));
   std::erase_if(named, [this](const std::string& folder) { return !may_use(folder); });
   return {named.begin(), named.end()};
 }

@@ -21,7 +21,8 @@ public:
   bool may_in(std::string_view action, const std::string& folder) const;
   bool may_list(const std::string& folder) const;
   /// Returns the folders that the policies name, and in which the caller can do something.
-  std::vector<std::string> folders() const;
+  /// `top` is the folder of a snapshot, or empty for the live tree.
+  std::vector<std::string> folders(const std::string& top = {}) const;
   /// Returns whether the caller can list, read or write anything in the bucket.
   bool has_access() const;
   /// Returns whether an object's own tags or ACL may allow more than may_in() finds.

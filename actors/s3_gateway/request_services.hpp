@@ -289,7 +289,7 @@ public:
   }
 
   /// Without the query, which may hold a signature.
-  void add_own_hop(std::string_view operation, int status) const {
+  void add_own_hop(std::string_view operation, int status, std::string_view s3_error) const {
     if (!parts_->hops) return;
     const auto& target = request().target;
     auto whole = hop_since({hop::kind::request, operation}, began_.time_since_epoch());
@@ -297,6 +297,7 @@ public:
     whole.detail = request().method + ' ';
     whole.detail.append(target, 0, std::min(target.find('?'), hop_path_bytes_max));
     whole.first = static_cast<std::uint64_t>(status);
+    whole.s3_error = s3_error;
     parts_->hops->add(std::move(whole));
   }
 

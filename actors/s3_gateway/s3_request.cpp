@@ -101,7 +101,7 @@ void report(const s3_request_state& state, const s3::outcome& out) {
   if (out.usage) state.world->record(*out.usage, out.cut);
   if (out.goal && state.parts->goals)
     state.parts->goals->note(*out.goal, state.world->response_time(), status >= 500);
-  state.world->add_own_hop(out.what->name, status);
+  state.world->add_own_hop(out.what->name, status, out.code);
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
   const bool ordinary = status == 301 || status == 404 || status == 412 || status == 416;
   if (const auto& requests = state.parts->requests; requests && out.is_server_error)

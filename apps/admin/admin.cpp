@@ -56,9 +56,13 @@ std::vector<admin_route>& admin_routes() {
                        cluster_settings::desk_actor>("GET", "/v1/settings", reading,
                                                      cluster_settings::desk_role,
                                                      "Lists the cluster's settings.")),
-      {"POST", "/v1/settings", admin,
-       "Changes the cluster's settings. It takes a `SettingsOrder` and returns a `SettingsReport`.",
-       change_settings, route_style::self_served},
+      in_console({"POST", "/v1/settings", admin,
+                  "Changes the cluster's settings. It takes a `SettingsOrder` and returns a "
+                  "`SettingsReport`.",
+                  change_settings, route_style::self_served}),
+      in_console({"GET", "/setting-keys", reading,
+                  "Lists the keys of the cluster's settings, with their values and defaults.",
+                  show_setting_keys}),
       {"GET", "/nodes", reading, "Returns the topology in use as a `NodesStatus`.", show_nodes},
       {"POST", "/nodes", admin, "Lets an access node or balancer join.", admit_node},
       in_console({"POST", "/quota", reading,
@@ -68,6 +72,9 @@ std::vector<admin_route>& admin_routes() {
       {"POST", "/duty", admin, "Marks a member as in service, draining or in maintenance.",
        serve_duty},
       in_console({"GET", "/region", reading, "Lists the regions.", serve_region}),
+      in_console({"GET", "/region-probe/", reading,
+                  "Calls the region `NAME`. The report has a refusal if that does not answer.",
+                  probe_region}),
       {"POST", "/region", admin, "Carries out a `RegionOrder`.", serve_region},
       in_console({"GET", "/layout", reading,
                   "Returns members, partitions and moves as a `LayoutReport`.", serve_layout}),
@@ -108,8 +115,8 @@ std::vector<admin_route>& admin_routes() {
        "Gives the cluster's secrets to a new node. It needs TLS, and the token of an open "
        "invitation.",
        redeem_invitation},
-      route<backup_job::Order, backup_job::Report, backup_job::desk_actor>(
-          "POST", "/v1/backups", admin, "backup scheduler", "Starts a scheduled backup now."),
+      in_console(route<backup_job::Order, backup_job::Report, backup_job::desk_actor>(
+          "POST", "/v1/backups", admin, "backup scheduler", "Starts a scheduled backup now.")),
       in_console(route<backup_job::Order, backup_job::Report, backup_job::desk_actor>(
           "GET", "/v1/backups", reading, "backup scheduler",
           "Shows the schedule of backups and its last results.")),

@@ -49,10 +49,11 @@ void ask_status(caf::event_based_actor* self, const Actor& role, const Question&
 
 // ---- what is changed ----
 
+/// Their positions are in a text that the caller has never seen.
 std::string text_of(const std::vector<topology::mistake>& mistakes) {
   std::string text;
   for (const auto& one : mistakes)
-    text += (text.empty() ? "" : "\n") + one.render();
+    text += (text.empty() ? "" : "\n") + one.text + (one.mend.empty() ? "" : "; " + one.mend);
   return text;
 }
 
@@ -86,7 +87,6 @@ void settle(const change_ptr& of, const v1::CommandReply& reply,
 void set_at_root(caf::event_based_actor* self, const change_ptr& of, const v1::ClusterMap& map) {
   if (of->what.has_expected_version() && of->what.expected_version() != map.balance_version())
     return refuse(of->exchange, 409, conflict(map.balance_version()));
-  // What is wrong with the words is told in their own places, not in those of the whole.
   const auto words = topology::balance_text(keys_of(of->what.set()));
   const auto before = topology::apply_balance(of->of_file, map.balance());
   const auto alone = topology::apply_balance(before.read.value_or(of->of_file), words, "set");

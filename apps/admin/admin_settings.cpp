@@ -1,6 +1,7 @@
 #include "apps/admin/handlers.hpp"
 
 #include "messages/cluster_settings/desk.hpp"
+#include "runtime/topology/known_keys.hpp"
 
 namespace dunlin::assembly {
 
@@ -21,6 +22,13 @@ void change_settings(const admin_call& call) {
     relay_order<SettingsReport>(whole, desk, order);
   };
   read_body(call.exchange, relay, body_bytes_max);
+}
+
+void show_setting_keys(const admin_call& call) {
+  boost::json::object all;
+  for (const auto& [key, about] : topology::list_cluster_keys())
+    all[key] = {{"values", about.values}, {"default", about.otherwise}};
+  respond_json(call.exchange, boost::json::serialize(all));
 }
 
 }  // namespace dunlin::assembly

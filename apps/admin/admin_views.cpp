@@ -67,6 +67,7 @@ boost::json::object hop_object(const hop& one, std::chrono::nanoseconds now) {
           {"instance", one.instance},
           {"status", is_request ? one.first : 0},
           {"error", one.error == ec{} ? "" : to_string(one.error)},
+          {"s3_error", one.s3_error},
           {"failed", is_request ? has_failed(one) : one.error != ec{}},
           {"age_us", (now - one.began) / us},
           {"took_us", (one.ended - one.began) / us}};

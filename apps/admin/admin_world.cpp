@@ -52,6 +52,14 @@ void register_instance(caf::actor_system& system, const discovery_actor& daemon,
              R"(send {"address": at most 256 bytes, "ttl": "1s" to "24h"})");
 }
 
+void order_envoy(const admin_call& call, const v1::RegionOrder& order) {
+  if (!call.options.envoy)
+    return refuse(call.exchange, 409,
+                  "no node has a gate: add gate = \"HOST:PORT\" to the access nodes, and start all "
+                  "nodes again");
+  relay_order<v1::RegionReport>(call, call.options.envoy, order);
+}
+
 }  // namespace
 
 void serve_groups(const admin_call& call) {
@@ -96,15 +104,20 @@ void serve_duty(const admin_call& call) {
 }
 
 void serve_region(const admin_call& call) {
-  if (!call.options.envoy)
-    return refuse(call.exchange, 409,
-                  "no node has a gate: add gate = \"HOST:PORT\" to the access nodes, and start all "
-                  "nodes again");
   v1::RegionOrder order;
   read_object(
       parse_json(call.exchange->request().method == "GET" ? R"({"action": "list"})" : call.body),
       order);
-  relay_order<v1::RegionReport>(call, call.options.envoy, order);
+  order_envoy(call, order);
+}
+
+void probe_region(const admin_call& call) {
+  const auto name = std::string_view(call.path).substr(call.path.rfind('/') + 1);
+  if (!is_plain_name(name)) return refuse(call.exchange, 400, "append the name of a region");
+  v1::RegionOrder order;
+  order.set_action("probe");
+  order.set_region(std::string(name));
+  order_envoy(call, order);
 }
 
 void ask_doubts(caf::actor_system& system, const discovery_actor& daemon,

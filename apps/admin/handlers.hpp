@@ -42,6 +42,7 @@ void serve_groups(const admin_call& call);
 void serve_duty(const admin_call& call);
 /// A GET lists the regions.
 void serve_region(const admin_call& call);
+void probe_region(const admin_call& call);
 
 /// Calls `done` with what the daemon says of the nodes that are not plainly well, or with nothing.
 void ask_doubts(caf::actor_system& system, const discovery_actor& daemon,
@@ -59,6 +60,7 @@ void show_nodes(const admin_call& call);
 void admit_node(const admin_call& call);
 void serve_operators(const admin_call& call);
 void change_settings(const admin_call& call);
+void show_setting_keys(const admin_call& call);
 void redeem_invitation(const admin_call& call);
 /// A GET shows the layout.
 void serve_layout(const admin_call& call);

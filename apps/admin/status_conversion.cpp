@@ -141,6 +141,7 @@ void describe_storage(const v1::StorageStatus& storage, admin_api::NodeStatus& t
     disk.set_pages(one.pages());
     disk.set_bytes(one.bytes());
     disk.set_room(one.room());
+    disk.set_capacity(one.capacity());
     // No trouble once its copies are made anew: the restart that takes it out waits for none.
     if (!one.trouble().empty())
       to.add_warnings(fmt::format("disk {} is {}: {}", one.folder(), one.state(), one.trouble()));

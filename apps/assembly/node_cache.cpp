@@ -171,6 +171,7 @@ coherence_sampler_actor start_sampler(const node_context& of, const partition_ro
   if (a_second == 0 || of.cluster.nodes_with(role::queue).empty()) return {};
   coherence_sampler_options options;
   options.router = router;
+  options.board = of.board;
   options.limits.a_second = a_second;
   options.lease_holder = lease_holder;
   options.query_for = query_for;

@@ -226,7 +226,8 @@ void add_audit(CLI::App& app, action& chosen) {
                   "a user, role, operator, ARN or access key id");
   show.add_option("--bucket", *filter.mutable_bucket(), "only this bucket");
   show.add_option("--prefix", *filter.mutable_prefix(), "only keys that begin like this");
-  show.add_option("--operation", *filter.mutable_operation(), "for example DeleteBucket");
+  show.add_option("--operation", *filter.mutable_operation(),
+                  "for example DeleteBucket, or '*delete*' in any case");
   show.add_option("--service", *filter.mutable_service(), "s3, iam, sts, admin, console or nfs");
   show.add_option("--request", *filter.mutable_request_id(), "a request id");
   show.add_option("--tenant", *filter.mutable_tenant(), "only what this tenant may see");

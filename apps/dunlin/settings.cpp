@@ -41,13 +41,8 @@ std::string origin_text(const Setting& one) {
 
 void add_default_settings(SettingsReport& report) {
   auto& all = *report.mutable_settings();
-  const auto known = topology::list_known_keys();
-  for (const auto& [key, about] : known) {
-    const auto is_in_list =
-        known.contains(key.substr(0, key.find('.')) + ".name") && !key.starts_with("cluster.");
-    if (about.otherwise.empty() || is_in_list || topology::is_node_key(key) ||
-        std::ranges::count(all, key, &Setting::key) > 0)
-      continue;
+  for (const auto& [key, about] : topology::list_cluster_keys()) {
+    if (about.otherwise.empty() || std::ranges::count(all, key, &Setting::key) > 0) continue;
     auto& line = *all.Add();
     line.set_key(key);
     line.set_value(about.otherwise);

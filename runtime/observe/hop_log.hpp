@@ -45,6 +45,7 @@ struct hop {
   std::string peer{}, detail{};
   std::uint64_t first = 0, last = 0;
   std::chrono::nanoseconds began{}, ended{};
+  std::string s3_error{};  ///< of a request that has failed
 };
 
 /// Thread safe.

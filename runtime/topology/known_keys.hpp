@@ -15,5 +15,7 @@ struct known_key {
 using known_keys = std::map<std::string, known_key>;
 
 known_keys list_known_keys();
+/// Returns those that the cluster holds, without the members of lists.
+known_keys list_cluster_keys();
 
 }  // namespace dunlin::topology

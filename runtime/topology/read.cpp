@@ -138,6 +138,16 @@ known_keys list_known_keys() {
   return all;
 }
 
+known_keys list_cluster_keys() {
+  const auto known = list_known_keys();
+  auto all = known;
+  std::erase_if(all, [&](const auto& one) {
+    const auto table = one.first.substr(0, one.first.find('.'));
+    return is_node_key(one.first) || (table != "cluster" && known.contains(table + ".name"));
+  });
+  return all;
+}
+
 outcome read_file(const std::string& path) {
   std::error_code error;
   if (const auto text = plain_text::all_bytes_of(path)) return read_text(*text, path);

@@ -83,7 +83,7 @@ process_tests(${oldest_and_newest} QUICK FIXED_PORTS)
 process_tests(${stored} FIXED_PORTS)
 
 # Chromium, a Linux guest under emulation, or a client that never pauses keeps a core busy.
-process_tests(console console_buckets console_tasks LONG SLOTS 2)
+process_tests(console console_buckets console_forms console_rules console_tasks LONG SLOTS 2)
 process_tests(machines nfs.Applications nfs_clients.Spreading EXTENDED LONG SLOTS 2)
 process_tests(snapshots EXTENDED LONG SLOTS 2)
 process_tests(nfs_access.Access nfs_access.Defaults SLOTS 2)

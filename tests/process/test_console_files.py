@@ -62,7 +62,7 @@ class FileSystems(Served):
 
         s3.put_object(Bucket="home", Key=FOLDER + "/notes", Body=bytes(300_000))
         page.click("Quotas")
-        self.does("Add quota", directory=FOLDER, size="1", unit="MiB")
+        self.does("Add quota", directory=FOLDER, size="1 MiB")
         page.see("293.0 KiB of 1.0 MiB")
         self.check_looks("quotas")
         page.click("Snapshots")

@@ -9,6 +9,24 @@ from selenium.webdriver.common.by import By
 
 from tests.support.cluster import wait_for
 
+# Logs each request that may change something, with a hash of its body. While `held` is a list, such requests wait in it.
+WATCH_REQUESTS = r"""
+    const hash = text => [...text].reduce((sum, one) => (sum * 31 + one.codePointAt(0)) % 1e9, 0);
+    const note = (what, body, send) => {
+        console.debug(`sent ${what} ${typeof body === "string" ? hash(body) : body?.size}`);
+        if (window.held) window.held.push(send); else send();
+    };
+    const {setRequestHeader, send} = XMLHttpRequest.prototype, plainFetch = fetch;
+    XMLHttpRequest.prototype.setRequestHeader = function (name, value) { this[name] = value; setRequestHeader.call(this, name, value); };
+    XMLHttpRequest.prototype.send = function (body) {
+        const reads = /GET|HEAD/.test(this["Pass-Method"]) || /(^|&)Action=(List|Get(?!CallerIdentity))/.test(body);
+        if (reads) send.call(this, body); else note(`${this["Pass-Method"]} ${this["Pass-Target"]}`, body, () => send.call(this, body));
+    };
+    window.fetch = (url, options) => {
+        const reads = options?.method !== "POST" || /sizes|audit.records/.test(url) || /^""$|"only_plan"|"action":"(show|LIST)"/i.test(options.body);
+        return reads ? plainFetch(url, options) : new Promise(resolve => note(url, options.body, () => resolve(plainFetch(url, options))));
+    };"""
+
 
 class Browser:
     def __init__(self, downloads):
@@ -23,11 +41,13 @@ class Browser:
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
         self.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(downloads)})
+        self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": f"{{{WATCH_REQUESTS}}}"})
+        self.log = []
         self.run = self.driver.execute_script
         self.steps = 0  # clicks, filled fields and chosen files
 
     def look_like(self, width, scheme):
-        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": 860, "deviceScaleFactor": 1, "mobile": False})
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": False})
         self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
 
     def text(self):
@@ -38,7 +58,7 @@ class Browser:
 
     def until(self, what, look, seconds=30):
         try:
-            return wait_for(what, seconds, look, every=0.05)
+            return wait_for(what, seconds, look, every=0.02)
         except AssertionError as late:
             raise AssertionError(f"{late}; the page says:\n{self.text()[:2000]}") from None
 
@@ -47,7 +67,11 @@ class Browser:
 
     def go(self, place):
         self.driver.execute_async_script("location.hash = arguments[0]; setTimeout(arguments[1], 50)", place)
-        self.until(f"{place} loads", lambda: not self.find("[aria-busy]"))
+        self.settle()
+
+    def settle(self):
+        self.until("the page loads", lambda: self.driver.execute_async_script(
+            "requestAnimationFrame(() => arguments[0](!document.querySelector('[aria-busy]')))"))
 
     def click(self, label, within=""):
         """`within` is the XPath of a part of the page."""
@@ -78,26 +102,65 @@ class Browser:
 
     def fill(self, **values):
         for name, value in values.items():
-            field, = self.until(f"the field {name}", lambda: self.find(f'[name="{name}"]'))
+            field, = self.until(f"the field {name}", lambda: self.find(f'dialog [name="{name}"], body:not(:has(dialog)) [name="{name}"]'))
             self.run("""const [field, value] = arguments;
                 field[field.type === 'checkbox' ? 'checked' : 'value'] = value;
                 field.dispatchEvent(new Event('input'))""", field, value)
             self.steps += 1
 
+    def values(self):
+        """Returns what the fields of the dialog show."""
+        return self.run("""return Object.fromEntries([...document.querySelectorAll('dialog [name]')].map(
+            one => [one.name, one.type === 'checkbox' ? one.checked ? 'yes' : '' : one.value]))""")
+
+    def dialog(self):
+        self.settle()
+        return self.run("return document.querySelector('dialog').innerText")
+
+    def submit(self, clicks=1):
+        """Returns the dialog's refusal or the result that it keeps. If it closes, the text is empty."""
+        self.settle()
+        is_plan = self.run("""const button = document.querySelector('dialog form > .row > :last-child');
+            if (!button) return false;
+            for (let click = 0; click < arguments[0]; click++) button.click();
+            return button.innerText === 'Show plan'""", clicks)
+        self.steps += 1
+        self.settle()
+        return self.submit(clicks) if is_plan and not self.find("dialog [role=alert]") else self.outcome()
+
+    def outcome(self):
+        # One script, because the page may replace the dialog between two calls.
+        return self.until("the action ends", lambda: self.run("""
+            const outcome = document.querySelector('dialog > div > pre') ?? document.querySelector('dialog > div > p, dialog [role=alert]');
+            return outcome ? [outcome.innerText.trim()] : document.querySelector('dialog') ? null : ['']"""))[0]
+
+    def dismiss(self):
+        self.run("[...document.querySelectorAll('dialog button')].find(one => ['Close', 'Cancel'].includes(one.innerText))?.click()")
+        self.until("the dialog closes", lambda: not self.find("dialog"))
+
     def act(self, label, within="", **values):
-        """Runs an action through its dialog. Returns its result or refusal, or an empty text."""
+        """Runs an action through its dialog. Returns what submit() does."""
         self.click(label, within)
         self.fill(**values)
-        self.click(label, "//dialog")
-        # One script, because the page may replace the dialog between two calls.
-        text, = self.until(f"{label} ends", lambda: self.run("""
-            const outcome = [...document.querySelectorAll('dialog > div > pre, dialog [role=alert]')];
-            const hasEnded = outcome.length || !document.querySelector('dialog');
-            return hasEnded ? [outcome.map(one => one.innerText.trim()).join('')] : null"""))
-        self.run("document.querySelector('dialog')?.close()")
-        self.until("the dialog closes", lambda: not self.find("dialog"))
+        text = self.submit()
+        self.dismiss()
         return text
+
+    def result(self):
+        """Returns what the page says about the last action."""
+        return self.run("return document.querySelector('.results')?.innerText ?? ''")
+
+    def take_log(self, is_wanted):
+        self.log += self.driver.get_log("browser")
+        taken, self.log = [one["message"] for one in self.log if is_wanted(one)], [one for one in self.log if not is_wanted(one)]
+        return taken
+
+    def sent(self):
+        """Returns the requests since the last call that may have changed something."""
+        return [one.partition('"sent ')[2] for one in self.take_log(lambda one: '"sent ' in one["message"])]
 
     def errors(self):
         """Returns script errors and violations of the content security policy. A refused request is neither."""
-        return [one["message"] for one in self.driver.get_log("browser") if one["level"] == "SEVERE" and one["source"] != "network"]
+        found = self.take_log(lambda one: one["level"] == "SEVERE" and one["source"] != "network")
+        self.log = []
+        return found

@@ -41,6 +41,11 @@ std::optional<snapshot_key> snapshot_key_of(const context& c, std::string_view k
                       std::string(key.substr(std::min(name.size() + 1, key.size())))};
 }
 
+std::string snapshot_top_of(const context& c, std::string_view folder) {
+  const auto key = snapshot_key_of(c, folder);
+  return key && !key->name.empty() ? std::string(snapshots_prefix) + key->name + '/' : "";
+}
+
 bool may_lack_snapshots(const context& c, const std::vector<permission>& wanted) {
   return !c.bucket_sure && files::is_file_bucket(c.bucket) &&
          std::ranges::any_of(wanted, [&](const permission& one) {

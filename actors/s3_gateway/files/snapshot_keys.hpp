@@ -13,6 +13,8 @@ struct snapshot_key {
 
 /// Returns nothing for a key or a prefix of the live tree.
 std::optional<snapshot_key> snapshot_key_of(const context& c, std::string_view key);
+/// Returns `.snapshot/NAME/` for a folder in a snapshot, and otherwise an empty text.
+std::string snapshot_top_of(const context& c, std::string_view folder);
 
 /// Returns whether context::bucket must be confirmed before these are judged. Otherwise a key could
 /// be judged as a live one, and be served from the bucket's first snapshot.

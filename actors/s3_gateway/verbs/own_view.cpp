@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/direct.hpp"
 #include "actors/s3_gateway/encryption.hpp"
 #include "actors/s3_gateway/files/file_bucket.hpp"
+#include "actors/s3_gateway/files/snapshot_keys.hpp"
 #include "actors/s3_gateway/reach.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "messages/cache_types.hpp"
@@ -103,10 +104,13 @@ boost::json::array account_rights(const context& c, const reach& can) {
   return all;
 }
 
+v1::PublicAccessBlock block_of(const v1::BucketRecord& bucket) {
+  return setting_of<v1::PublicAccessBlock>(bucket, v1::BucketSetting::PUBLIC_ACCESS)
+      .value_or(v1::PublicAccessBlock());
+}
+
 bool is_open_to_everybody(context& there) {
-  const auto block =
-      setting_of<v1::PublicAccessBlock>(there.bucket, v1::BucketSetting::PUBLIC_ACCESS)
-          .value_or(v1::PublicAccessBlock());
+  const auto block = block_of(there.bucket);
   const auto acls = acls_of(there.bucket);
   return (acls && !block.ignore_acls() && is_public(acls->acl())) ||
          (there.bucket.policy_for_anybody() && !block.restrict_buckets() &&
@@ -164,6 +168,7 @@ task<boost::json::object> summary_of(context& there, const reach& can, const v1:
   out["class"] = class_of_new_objects(map, bucket);
   out["has_versions"] = find_setting(bucket, v1::BucketSetting::VERSIONS) != nullptr;
   out["public"] = is_open_to_everybody(there);
+  out["allows_public_acls"] = acls_of(bucket) && !block_of(bucket).ignore_acls();
   const permission any_listing{"s3:ListBucket", arn, {{"s3:prefix", "x"}}};
   if (can.may(any_listing) && can.may_list("")) co_await sums.add_size(bucket, out);
   co_return out;
@@ -171,13 +176,16 @@ task<boost::json::object> summary_of(context& there, const reach& can, const v1:
 
 boost::json::array bucket_rights(const context& c, const reach& can, const std::string& folder) {
   boost::json::array all;
-  if (can.may_list(folder) || acls_of(c.bucket)) all.emplace_back("s3:ListBucket");
+  const auto is_live = !snapshot_key_of(c, folder);
+  if (can.may_list(folder) || (is_live && acls_of(c.bucket))) all.emplace_back("s3:ListBucket");
   for (const auto action : rights_on_buckets)
     if (const permission on{action, policy::bucket_arn(c.bucket.name()), {{"s3:prefix", folder}}};
         can.may(on) || (action.ends_with("BucketPolicy") && c.root_user && !c.is_foreign()))
       all.emplace_back(action);
   for (const auto action : rights_on_objects)
-    if (can.may_in(action, folder) || can.depends_on_objects()) all.emplace_back(action);
+    if (can.may_in(action, folder) ||
+        (can.depends_on_objects() && (is_live || action.starts_with("s3:Get"))))
+      all.emplace_back(action);
   return all;
 }
 
@@ -260,8 +268,9 @@ task<void> get_bucket_rights(context& c) {
   const auto has_access = can.has_access();
   // Another account learns nothing about a bucket that is closed to it.
   if (c.is_foreign() && !has_access) throw error("AccessDenied");
-  boost::json::object out{{"rights", bucket_rights(c, can, c.where.value("folder"))},
-                          {"folders", as_json_list(can.folders())}};
+  const auto folder = c.where.value("folder");
+  boost::json::object out{{"rights", bucket_rights(c, can, folder)},
+                          {"folders", as_json_list(can.folders(snapshot_top_of(c, folder)))}};
   if (has_access && !c.is_foreign()) {
     const auto map = co_await cluster_map(c);
     size_reader sums(c);

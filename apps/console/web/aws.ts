@@ -1,18 +1,31 @@
 // S3, IAM and STS calls with the user's own signature.
 import {endTicket, signLink} from "./api";
+import {work} from "./hooks";
 import {replaceSession, session, site, type Signer} from "./session";
-import {escape, hex, queryText, sha256, Signature, type Fields} from "./signing";
+import {base64, escape, hex, queryText, sha256, Signature, type Fields} from "./signing";
 
 export {element} from "./xml";
 
+/** `code` is empty if the reply has no document. */
 export class Refusal extends Error {
-  constructor(readonly status: number, readonly code: string, message: string) { super(message ? `${code}: ${message}` : code); }
+  constructor(readonly status: number, readonly code: string, message: string) { super([code, message].filter(Boolean).join(": ")); }
 }
 
-interface Options {
+/** Returns whether the same request would fail again. */
+export const isRefused = (failure: unknown): boolean => failure instanceof Refusal && failure.status >= 400 && failure.status < 500 && failure.status !== 429;
+
+/** Returns a handler that turns these statuses into null. */
+export const unless = (...statuses: number[]) => (failure: unknown): null => {
+  if (failure instanceof Refusal && statuses.includes(failure.status)) return null;
+  throw failure;
+};
+
+export interface Options {
   query?: Fields, headers?: Fields, body?: Blob | string, service?: string, signer?: Signer,
   /** The answer is the contents of an object, which are never parsed. */
   binary?: boolean,
+  /** Sends the body's SHA-256 as its checksum. */
+  summed?: boolean,
   progress?: (bytes: number) => void,
   signal?: AbortSignal,
 }
@@ -25,6 +38,7 @@ const regions = new Map<string, string>();
 /** A browser has only six connections. In an outage, the reads of a page that the user has left would hold them all. */
 let leaving = new AbortController();
 addEventListener("hashchange", () => {
+  if (work.running > 0) return;
   leaving.abort();
   leaving = new AbortController();
 });
@@ -61,22 +75,28 @@ function pass(method: string, target: string, headers: Fields, options: Options,
   });
 }
 
+const causeOf = (status: number): string => status === 403 ? "You lack the right for this." : status === 404 ? "It does not exist."
+  : status === 413 ? "A proxy in front of the console refuses so large a request."
+    : status >= 500 ? `The node ${site.node} cannot serve this now.` : `The request is refused without a reason (status ${status}).`;
+
 function answerOf(request: XMLHttpRequest): Answer {
   const status = Number(request.getResponseHeader("Pass-Status") ?? request.status), isText = request.responseType === "";
   if (request.status === 401) replaceSession({});
-  if (request.status !== 200 && isText && request.responseText.startsWith("{")) throw new Refusal(status, JSON.parse(request.responseText).error, "");
+  if (request.status !== 200 && isText && request.responseText.startsWith("{")) throw new Refusal(status, "", JSON.parse(request.responseText).error);
   const xml = isText && request.responseText.startsWith("<") ? request.responseXML : null;
   if (status >= 400 && session.signer && !session.ticket && text(xml, "Error > Code") === "ExpiredToken") replaceSession({});
   if (status >= 300 || xml?.documentElement.nodeName === "Error")
-    throw new Refusal(status, text(xml, "Code") || `The request failed with status ${status}.`, text(xml, "Message"));
+    throw new Refusal(status, text(xml, "Code"), text(xml, "Code") ? text(xml, "Message") : causeOf(status));
   const headers = Object.fromEntries([...request.getAllResponseHeaders().matchAll(/^pass-header-(.+?): (.*)$/gm)].map(one => one.slice(1)));
   return {headers, xml, text: isText ? request.responseText : "", bytes: isText ? new ArrayBuffer(0) : request.response};
 }
 
 async function send(method: string, path: string, options: Options, region?: string): Promise<XMLHttpRequest> {
   const {query = {}, body = "", signer = session.signer} = options, target = [path, queryText(query)].filter(Boolean).join("?");
-  const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
-  const unsigned = {...options.headers, "host": new URL(site.s3).host, "x-amz-content-sha256": payload};
+  const digest = body instanceof Blob && body.size > hashedBytesMax ? null : await sha256(body), payload = digest ? hex(digest) : "UNSIGNED-PAYLOAD";
+  const unsigned = {
+    ...options.headers, ...digest && options.summed && {"x-amz-checksum-sha256": base64(digest)}, "host": new URL(site.s3).host, "x-amz-content-sha256": payload,
+  };
   if (signer?.byNode)
     return pass(method, target, unsigned, options, {"Authorization": `Bearer ${session.ticket}`, "Pass-Scope": `${region ?? site.region}/${options.service ?? "s3"}`});
   const signature = signatureFor(options.service, signer, region), headers = {...unsigned, ...signature.token("x-amz-security-token"), "x-amz-date": signature.time};
@@ -96,7 +116,13 @@ export async function call(method: string, path: string, given: Options = {}): P
 }
 
 export const callJson = async <T>(path: string, query: Fields, signal?: AbortSignal): Promise<T> => JSON.parse((await call("GET", path, {query, signal})).text);
-export const checksumOf = async (body: string): Promise<Fields> => ({"x-amz-checksum-sha256": btoa(String.fromCharCode(...await sha256(body)))});
+
+/** Reads an object's headers or contents. These replies have no readable error, so a refusal is repeated as a short GET, which names the cause. */
+export const readObject = (method: "HEAD" | "GET", path: string, options: Options = {}): Promise<Answer> =>
+  call(method, path, {...options, binary: method === "GET"}).catch(async failure => {
+    if (failure instanceof Refusal && !failure.code) await call("GET", path, {query: options.query, headers: {range: "bytes=0-0"}}).catch(unless(416));
+    throw failure;
+  });
 
 /** Returns nothing if the subresource is not set. */
 export const settingOf = (path: string, name: string): Promise<Answer | null> => call("GET", path, {query: {[name]: ""}}).catch(failure => {
@@ -105,9 +131,9 @@ export const settingOf = (path: string, name: string): Promise<Answer | null> =>
 });
 
 /** Replaces a subresource such as `policy` or `tagging`. An empty body deletes it. */
-export async function configure(path: string, name: string, body: string): Promise<void> {
-  const query = {[name]: ""};
-  await (body.trim() ? call("PUT", path, {query, body, headers: await checksumOf(body)}) : call("DELETE", path, {query}));
+export async function configure(path: string, name: string, body: string, more: Fields = {}): Promise<void> {
+  const query = {[name]: "", ...more};
+  await (body.trim() ? call("PUT", path, {query, body, summed: true}) : call("DELETE", path, {query}));
 }
 
 export async function iam(Action: string, values: Fields = {}, options: Options = {}): Promise<Document | null> {

@@ -1,13 +1,13 @@
 // Deletes many objects, and whole folders.
-import {all, call, checksumOf, decoded, pathOf, text} from "./aws";
+import {all, call, decoded, pathOf, text} from "./aws";
 import {plural, reason} from "./format";
-import type {Progress} from "./parts/action";
+import type {Progress} from "./parts/form";
 import type {Fields} from "./signing";
 import {xmlOf} from "./xml";
 
-interface Doomed {Key: string, VersionId?: string}
-/** A folder stands for all keys that begin with its own. */
-export interface Entry {key: string, isFolder: boolean}
+interface Doomed {Key: string, VersionId?: string, ETag?: string}
+/** A folder stands for all keys that begin with its own. An object with `etag` stays if it has other contents by now. */
+export interface Entry {key: string, isFolder: boolean, etag?: string}
 
 const batchMax = 1000;
 /** XML cannot carry these characters. */
@@ -16,12 +16,14 @@ const needsUrl = ({Key}: Doomed): boolean => /[\p{Cc}\uFFFE\uFFFF]/u.test(Key);
 /** Returns a sentence for each object that stays. */
 async function deleteBatch(bucket: string, batch: Doomed[]): Promise<string[]> {
   const failures: string[] = [], plain = batch.filter(one => !needsUrl(one));
-  for (const {Key, VersionId} of batch.filter(needsUrl))
-    await call("DELETE", pathOf(bucket, Key), {query: {...VersionId && {versionId: VersionId}}}).catch(failure => failures.push(`${Key}: ${reason(failure)}`));
+  for (const {Key, VersionId, ETag} of batch.filter(needsUrl))
+    await call("DELETE", pathOf(bucket, Key), {query: {...VersionId && {versionId: VersionId}}, headers: {...ETag && {"if-match": ETag}}})
+      .catch(failure => failures.push(`${Key}: ${reason(failure)}`));
   if (plain.length === 0) return failures;
   const body = xmlOf("Delete", {Quiet: "true", Object: plain.map(one => ({...one}))});
-  const {xml} = await call("POST", pathOf(bucket), {query: {delete: ""}, body, headers: await checksumOf(body)});
-  return [...failures, ...all(xml, "Error").map(one => `${text(one, "Key")}: ${text(one, "Code")}: ${text(one, "Message")}`)];
+  const {xml} = await call("POST", pathOf(bucket), {query: {delete: ""}, body, summed: true});
+  return [...failures, ...all(xml, "Error").map(one => `${text(one, "Key")}: ` +
+    (text(one, "Code") === "PreconditionFailed" ? "Somebody has replaced it since the list was loaded." : `${text(one, "Code")}: ${text(one, "Message")}`))];
 }
 
 async function* batchesIn(bucket: string, {key, isFolder}: Entry, withVersions: boolean): AsyncGenerator<Doomed[]> {
@@ -38,20 +40,20 @@ async function* batchesIn(bucket: string, {key, isFolder}: Entry, withVersions: 
 }
 
 /** Goes on after a refused object, and throws at the end if any stays. */
-export async function deleteEntries(bucket: string, entries: Entry[], withVersions: boolean, {say, signal}: Progress): Promise<void> {
+export async function deleteEntries(bucket: string, entries: Entry[], withVersions: boolean, {say, signal}: Progress): Promise<string> {
   let deleted = 0, refused = 0, firstRefusal = "";
   const run = async (batch: Doomed[]): Promise<void> => {
-    signal.throwIfAborted();
+    if (signal.aborted) throw new Error("You have stopped it.");
     const failures = await deleteBatch(bucket, batch);
     deleted += batch.length - failures.length;
     refused += failures.length;
     firstRefusal ||= failures[0] ?? "";
-    say(`Deleted ${plural(deleted, "object")} so far. Cancel stops the deletion.`);
+    say(`Deleted ${plural(deleted, "object")} so far.`);
   };
   // A directory of a file bucket can go only after its contents.
   const folderKeys: Doomed[] = [];
   try {
-    if (!withVersions) await run(entries.filter(one => !one.isFolder).map(one => ({Key: one.key})));
+    if (!withVersions) await run(entries.filter(one => !one.isFolder).map(one => ({Key: one.key, ETag: one.etag})));
     for (const entry of entries.filter(one => one.isFolder || withVersions))
       for await (const batch of batchesIn(bucket, entry, withVersions)) {
         folderKeys.push(...batch.filter(one => one.Key.endsWith("/")));
@@ -62,4 +64,5 @@ export async function deleteEntries(bucket: string, entries: Entry[], withVersio
     throw new Error(`The deletion stopped after ${plural(deleted, "object")}. ${reason(failure)}`, {cause: failure});
   }
   if (refused > 0) throw new Error(`Deleted ${plural(deleted, "object")}, but could not delete ${refused}. ${firstRefusal}`);
+  return `Deleted ${plural(deleted, withVersions ? "version" : "object")} from ${bucket}.`;
 }

@@ -16,7 +16,7 @@ export interface Export extends ExportRule {
   withheld?: {clients: string[], reason: string} | null,
   rules: ExportRule[], uploads?: {owner?: Ids | null, file_mode: number, directory_mode: number} | null, restoring: boolean, conversion: string,
 }
-export interface FileBucket {name: string, class_name: string, addresses: string[], partitions: number, encryption?: string, files: Export}
+export interface FileBucket {name: string, account: string, class_name: string, addresses: string[], partitions: number, encryption?: string, files: Export}
 export interface FileLimits {buckets: number, networks: string[], classes: string[], root: boolean, snapshots: number}
 /** Only a customer has limits and rights. */
 export interface Described {bucket: FileBucket, limits?: FileLimits, rights?: string[]}
@@ -31,8 +31,6 @@ const requests = {
   SET_QUOTA: ["PUT", "quotas"], RESET_QUOTA: ["DELETE", "quotas"],
   CREATE_SNAPSHOT: ["POST", "snapshots"], DELETE_SNAPSHOT: ["DELETE", "snapshots"], SCHEDULE_SNAPSHOTS: ["PUT", "snapshot-schedule"],
 } as const;
-
-export const listOfWords = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
 
 export function readFiles<T>(what: "bucket" | "snapshots" | "quotas", bucket: string, after = ""): Promise<T> {
   return session.ticket ? get(`/file-${what}/${encodeURIComponent(bucket)}/${encodeURIComponent(after)}`)
@@ -51,6 +49,9 @@ export async function giveOrder(action: keyof typeof requests, bucket: string, f
     : JSON.parse((await call(method, pathOf(bucket), method === "DELETE" ? {query: {...query, ...order}} : {query, body: JSON.stringify(order)})).text);
   if (next) await giveOrder(action, bucket, fields, next);
 }
+
+/** The export's own fields are its first rule. */
+export const rulesOf = (files: Export): ExportRule[] => files.clients.length > 0 ? [files, ...files.rules] : [];
 
 /** Returns whether the page offers the action. The node judges each order. */
 export const mayOrder = (action: string, {limits, rights}: Described): boolean =>

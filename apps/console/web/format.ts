@@ -2,9 +2,10 @@
 
 export const sum = (all: number[]): number => all.reduce((total, one) => total + one, 0);
 export const count = (number: number): string => Math.round(number).toLocaleString("en");
-export const plural = (number: number, noun: string): string => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
+export const plural = (number: number, noun: string, nouns = `${noun}s`): string => `${count(number)} ${Math.round(number) === 1 ? noun : nouns}`;
 export const percent = (part: number): string => `${Math.round(100 * part)} %`;
 export const when = (iso: string): string => Date.parse(iso) > 0 ? new Date(iso).toLocaleString("sv") : "–";
+export const moment = (ms: number): string => when(new Date(ms).toISOString());
 
 export function bytes(number: number): string {
   const power = Math.min(Math.floor(Math.log2(Math.max(number, 1)) / 10), 5);
@@ -14,7 +15,7 @@ export function bytes(number: number): string {
 export function duration(ms: number): string {
   if (ms < 1000) return `${ms.toFixed(ms > 0 && ms < 10 ? 1 : 0)} ms`;
   if (ms < 120_000) return `${Number((ms / 1000).toFixed(ms < 10_000 ? 1 : 0))} s`;
-  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${count(ms / 3_600_000)} h`;
+  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : ms < 172_800_000 ? `${count(ms / 3_600_000)} h` : plural(ms / 86_400_000, "day");
 }
 
 /** Control and direction characters become escapes, so that one name cannot pose as another. */

@@ -9,6 +9,15 @@ export type Place = Partial<Record<string, string>>;
 
 export const reloadAll = (): void => void dispatchEvent(new Event("reload"));
 
+/** The forms that are at work. */
+export const work = {running: 0};
+
+export function useOnce<T>(load: () => Promise<T>): Loaded<T> {
+  const [state, setState] = useState<Loaded<T>>({});
+  useEffect(() => void load().then(data => setState({data}), failure => setState({error: reason(failure)})), []);
+  return state;
+}
+
 /** Loads at once, after each action, and `everyMs` after each answer while the tab is visible. */
 export function useLoaded<T>(load: () => Promise<T>, everyMs?: number): Loaded<T> {
   const [state, setState] = useState<Loaded<T>>({});

@@ -8,6 +8,7 @@ import {link, reason} from "./format";
 import type {Place} from "./hooks";
 import {Actors} from "./pages/actors";
 import {Audit} from "./pages/audit";
+import {Backups} from "./pages/backups";
 import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
 import {Caches} from "./pages/caches";
@@ -27,13 +28,16 @@ import {Regions} from "./pages/regions";
 import {Replication} from "./pages/replication";
 import {Requests} from "./pages/requests";
 import {Sealing} from "./pages/sealing";
+import {Settings} from "./pages/settings";
 import {Brand, SignIn} from "./pages/sign_in";
 import {EncryptionKeys} from "./pages/keys";
 import {Tenants} from "./pages/tenants";
 import {Usage} from "./pages/usage";
 import {accessLabel, Users} from "./pages/users";
+import {Dialogs} from "./parts/action";
+import {Results} from "./parts/results";
 import {Transfers} from "./parts/transfers";
-import {Text} from "./parts/widgets";
+import {Tabs, Text} from "./parts/widgets";
 import {replaceSession, session, site} from "./session";
 
 /** The page appears in the menu if `isOffered` is truthy. */
@@ -51,10 +55,12 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
     ["nodes", "Nodes", Nodes, ticket],
     ["classes", "Storage classes", Classes, ticket],
     ["damage", "Damage", Damage, ticket],
+    ["backups", "Backups", Backups, ticket],
     ["files", "File service", Files, ticket],
     ["events", "Events", Events, ticket],
     ["replication", "Replication", Replication, ticket],
     ["regions", "Regions", Regions, ticket],
+    ["settings", "Cluster settings", Settings, ticket],
   ],
   Customers: [
     ["tenants", "Tenants", Tenants, ticket],
@@ -79,15 +85,19 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
 };
 const sections = Object.entries(menu).map(([name, entries]) => ({name, entries: entries.filter(one => one[3])})).filter(one => one.entries.length > 0);
 
+/** It has one entry in the menu, and its pages are tabs. */
+const folded = "Mechanisms";
+let visits = 0;
+
 function Section({name, entries, chosen}: {name: string, entries: Entry[], chosen: string}): VNode {
-  const links = entries.map(([path, label]) => <a href={link(path)} aria-current={path === chosen && "page"}>{label}</a>);
-  return name === "Mechanisms" ? <details open={entries.some(([path]) => path === chosen)}><summary>{name}</summary><div>{links}</div></details>
-    : <>{sections.length > 1 && <small>{name}</small>}{links}</>;
+  if (name === folded) return <a class="folded" href={link(entries[0][0])} aria-current={entries.some(([path]) => path === chosen) && "page"}>{name}</a>;
+  return <>{sections.length > 1 && <small>{name}</small>}{entries.map(([path, label]) => <a href={link(path)} aria-current={path === chosen && "page"}>{label}</a>)}</>;
 }
 
 function Frame(): VNode {
   const [wanted, query] = location.hash.slice(1).split("?"), pages = sections.flatMap(one => one.entries), [name, role] = signedIn();
   const [chosen, title, Current] = pages.find(([path]) => path === wanted) ?? pages.find(([path]) => path === "overview") ?? pages[0];
+  const tabs = sections.find(one => one.name === folded && one.entries.some(([path]) => path === chosen))?.entries;
   document.title = `${title} · ${site.cluster} · Dunlin`;
   return <div class="frame">
     <aside>
@@ -98,7 +108,12 @@ function Frame(): VNode {
         <button onClick={signOut}>Sign out</button>
       </div>
     </aside>
-    <main class="stack"><Transfers/><Current key={location.hash} {...Object.fromEntries(new URLSearchParams(query))}/></main>
+    <main class="stack" tabIndex={-1}>
+      <Transfers/>
+      {tabs && <Tabs of={Object.fromEntries(tabs.map(([path, label]) => [label, link(path)]))} chosen={title}/>}
+      <Current key={String(visits)} {...Object.fromEntries(new URLSearchParams(query))}/>
+    </main>
+    <Dialogs/><Results/>
   </div>;
 }
 
@@ -115,8 +130,11 @@ async function show(): Promise<void> {
       problem = reason(failure);
     }
   }
+  visits++;
   render(sections.length > 0 && !problem && !returned ? <Frame/> : <SignIn problem={problem} returned={returned}/>, document.getElementById("app") as HTMLElement);
   scrollTo(0, 0);
+  // The keyboard goes on in the new page, and not in the rest of the menu.
+  if (visits > 1) document.querySelector("main")?.focus({preventScroll: true});
 }
 
 addEventListener("hashchange", show);

@@ -1,33 +1,34 @@
 // The forms for the rules of lifecycle, CORS, notifications and replication.
-import {account, reachableBuckets} from "./account";
+import {account} from "./account";
 import {configure, iam, pathOf, Refusal, settingOf, text} from "./aws";
-import type {Field} from "./parts/action";
+import {plural, reason} from "./format";
+import {listOfWords as words, origin, partOfKey} from "./inputs";
+import type {Field} from "./parts/field";
 import type {RuleSetting} from "./parts/setting";
+import {bucketField} from "./places";
 import {bucketArn, policyText} from "./policies";
 import {site} from "./session";
 import type {Fields} from "./signing";
 import {textAt, texts, trees, xmlOf, type Tree} from "./xml";
 
-const prefix: Field = {label: "Keys that begin with", optional: true, hint: "all keys"};
+const prefix: Field = {label: "Keys that begin with", optional: true, hint: "all keys", clean: partOfKey};
 const enabled: Field = {label: "The rule is enabled", check: true, value: "yes"};
 const days = (label: string): Field => ({label, least: 1, optional: true, hint: "never"});
 const status = (isOn: string): string => isOn ? "Enabled" : "Disabled";
 const checked = (rule: Tree, path: string): string => textAt(rule, path) === "Enabled" ? "yes" : "";
-const words = (list: string): string[] => list.split(/[\s,]+/).filter(Boolean);
 const colderClasses = ["STANDARD_IA", "INTELLIGENT_TIERING", "ONEZONE_IA", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE"];
 
 export const lockModes = {GOVERNANCE: "Governance: users with a special right can lift it", COMPLIANCE: "Compliance: nobody can lift it"};
-export const bucketNames = async (): Promise<string[]> => (await reachableBuckets()).buckets.map(one => one.name);
 
 function keysOf(rule: Tree): string {
   const start = textAt(rule, "Prefix") || textAt(rule, "Filter/Prefix") || textAt(rule, "Filter/And/Prefix");
   const isNarrower = [...trees(rule, "Filter"), ...trees(rule, "Filter/And")].some(one => Object.keys(one).some(name => !["Prefix", "And"].includes(name)));
-  return (start ? `${start}*` : "All") + (isNarrower ? ", by tags or size" : "") + (checked(rule, "Status") ? "" : " (disabled)");
+  return (start ? `${start}*` : "all keys") + (isNarrower ? ", by tags or size" : "") + (checked(rule, "Status") ? "" : " (disabled)");
 }
 
 function lifecycleActions(rule: Tree): string {
   const time = (of: Tree): string => textAt(of, "Date") ? `on ${textAt(of, "Date").slice(0, 10)}`
-    : `after ${textAt(of, "Days") || textAt(of, "NoncurrentDays") || textAt(of, "DaysAfterInitiation")} days`;
+    : `after ${plural(Number(textAt(of, "Days") || textAt(of, "NoncurrentDays") || textAt(of, "DaysAfterInitiation")), "day")}`;
   return [
     ...trees(rule, "Transition").map(one => `move to ${textAt(one, "StorageClass")} ${time(one)}`),
     ...trees(rule, "Expiration").map(one => textAt(one, "Days") || textAt(one, "Date") ? `delete ${time(one)}` : "remove lone delete markers"),
@@ -38,8 +39,9 @@ function lifecycleActions(rule: Tree): string {
 }
 
 export const lifecycle: RuleSetting = {
-  title: "Lifecycle", name: "lifecycle", root: "LifecycleConfiguration", rules: ["Rule"], empty: "Objects stay until somebody deletes them.",
-  note: "A rule also applies to the objects that the bucket has now.",
+  title: "Lifecycle", noun: "lifecycle", name: "lifecycle", root: "LifecycleConfiguration", rules: ["Rule"], empty: "Objects stay until somebody deletes them.",
+  note: "A rule also applies to the objects that the bucket has now, so it may delete older ones at once.",
+  removal: "What the rule has deleted or moved does not come back.",
   fields: {
     prefix, expire: days("Delete objects after so many days"), old: days("Delete old versions so many days after they were replaced"),
     abort: days("Abort unfinished uploads after so many days"), move: days("Move objects to another storage class after so many days"),
@@ -62,10 +64,12 @@ export const lifecycle: RuleSetting = {
 };
 
 export const cors: RuleSetting = {
-  title: "Cross-origin access", name: "cors", root: "CORSConfiguration", rules: ["CORSRule"], empty: "The scripts of other sites cannot call this bucket.",
+  title: "Cross-origin access", noun: "CORS", name: "cors", root: "CORSConfiguration", rules: ["CORSRule"],
+  removal: "The scripts of these sites can then no longer call the bucket.", empty: "The scripts of other sites cannot call this bucket.",
   note: "Separate several values by commas. Requests still need their rights.",
   fields: {
-    origins: {label: "Origins", hint: "https://app.example.com"}, methods: {label: "Methods", value: "GET, HEAD", help: "The methods are GET, HEAD, PUT, POST and DELETE."},
+    origins: {label: "Origins", hint: "https://app.example.com", clean: list => words(list).map(origin).join(", ")},
+    methods: {label: "Methods", value: "GET, HEAD", help: "The methods are GET, HEAD, PUT, POST and DELETE."},
     headers: {label: "Request headers", value: "*", optional: true}, exposed: {label: "Response headers that scripts may read", value: "ETag", optional: true},
     age: {label: "Seconds for which a browser may keep the answer", least: 0, optional: true},
   },
@@ -87,12 +91,13 @@ const filterOf = (rule: Tree, name: string): string => trees(rule, "Filter/S3Key
   .map(one => new URLSearchParams(`value=${textAt(one, "Value").replaceAll("&", "%26")}`).get("value")).join("");
 
 export const notifications = (targets: string[], region = site.region): RuleSetting => ({
-  title: "Notifications", name: "notification", root: "NotificationConfiguration", hasNoDelete: true, rules: ["QueueConfiguration", "TopicConfiguration"],
-  empty: targets.length > 0 ? "The bucket sends no events." : "The bucket sends no events. An operator must first name a target for it in the topology file.",
+  title: "Notifications", noun: "notification", name: "notification", root: "NotificationConfiguration", hasNoDelete: true, rules: ["QueueConfiguration", "TopicConfiguration"],
+  removal: "Later changes of these keys send no events to the target.",
+  empty: targets.length > 0 ? "The bucket sends no events." : "The bucket sends no events. An operator must first name a target for it in the cluster's settings.",
   fields: {
     target: {label: "Send events to", choices: targets}, created: {label: "An object is created", check: true, value: "yes"},
     removed: {label: "An object is deleted", check: true}, expired: {label: "A lifecycle rule deletes an object", check: true},
-    prefix, suffix: {label: "Keys that end with", optional: true, hint: "all keys"},
+    prefix, suffix: {...prefix, label: "Keys that end with"},
   },
   valuesOf: rule => ({
     target: targetOf(rule), prefix: filterOf(rule, "prefix"), suffix: filterOf(rule, "suffix"),
@@ -107,12 +112,27 @@ export const notifications = (targets: string[], region = site.region): RuleSett
   },
   columns: {
     Target: targetOf, Events: rule => texts(rule, "Event").map(one => one.replace(/^s3:|:\*$/g, "")).join(", "),
-    Keys: rule => `${filterOf(rule, "prefix")}*${filterOf(rule, "suffix")}`.replace(/^\*$/, "All"),
+    Keys: rule => `${filterOf(rule, "prefix")}*${filterOf(rule, "suffix")}`.replace(/^\*$/, "all keys"),
   },
 });
 
 export const setVersioning = (bucket: string, Status: string): Promise<void> => configure(pathOf(bucket), "versioning", xmlOf("VersioningConfiguration", {Status}));
-export const hasVersioning = async (bucket: string): Promise<boolean> => text((await settingOf(pathOf(bucket), "versioning"))?.xml ?? null, "Status") === "Enabled";
+/** Returns "Enabled", "Suspended", or nothing if the bucket has never had versions. */
+export const versioningOf = async (bucket: string): Promise<string> => text((await settingOf(pathOf(bucket), "versioning"))?.xml ?? null, "Status");
+
+/** Versioning cannot be turned off again. So it is enabled only after the node has found no other obstacle to the setting. */
+export async function withVersioning(buckets: string[], write: () => Promise<void>): Promise<void> {
+  const refusal = await write().then(() => null, failure => failure), enabled: string[] = [];
+  if (!refusal) return;
+  if (!(refusal instanceof Refusal) || !/versioning/i.test(refusal.message) || refusal.status === 403) throw refusal;
+  const states = await Promise.all(buckets.map(versioningOf));
+  try {
+    for (const one of buckets.filter((_, at) => states[at] !== "Enabled")) enabled.push(await setVersioning(one, "Enabled").then(() => one));
+    await write();
+  } catch (failure) {
+    throw enabled.length === 0 ? failure : new Error(`${reason(failure)} Versioning is now enabled in ${enabled.join(" and ")}.`, {cause: failure});
+  }
+}
 
 const trustsReplication = policyText([{Effect: "Allow", Principal: {Service: "s3.amazonaws.com"}, Action: "sts:AssumeRole"}]);
 
@@ -127,27 +147,29 @@ async function ownRole(RoleName: string): Promise<string> {
   return text(role, "Arn");
 }
 
-async function prepareReplication(bucket: string, destination: string, stored: Tree): Promise<Tree> {
+async function storeReplication(bucket: string, destination: string, stored: Tree, write: (top: Tree) => Promise<void>): Promise<void> {
   if (destination === bucket) throw new Error("The destination must be another bucket.");
-  for (const one of destination.startsWith("store:") ? [bucket] : [destination, bucket])
-    if (!await hasVersioning(one)) await setVersioning(one, "Enabled");
+  const versioned = destination.startsWith("store:") ? [bucket] : [destination, bucket];
   const RoleName = `replication-${bucket}`.slice(0, 64), chosen = textAt(stored, "Role");
-  if (chosen && !chosen.endsWith(`:role/${RoleName}`)) return {};
+  if (chosen && !chosen.endsWith(`:role/${RoleName}`)) return withVersioning(versioned, () => write({}));
   const Role = await ownRole(RoleName);
   await iam("PutRolePolicy", {RoleName, PolicyName: `${bucket}+${destination.replace(":", "=")}`, PolicyDocument: policyText([
     {Effect: "Allow", Action: "s3:GetObjectVersionForReplication", Resource: `${bucketArn(bucket)}/*`},
     {Effect: "Allow", Action: ["s3:ReplicateObject", "s3:ReplicateDelete"], Resource: `${bucketArn(destination)}/*`},
   ])});
-  return {Role};
+  await withVersioning(versioned, () => write({Role})).catch(failure => {
+    throw chosen ? failure : new Error(`${reason(failure)} The role ${RoleName} stays.`, {cause: failure});
+  });
 }
 
 const destinationOf = (rule: Tree): string => textAt(rule, "Destination/Bucket").replace(bucketArn(""), "");
 
 export const replication = (bucket: string): RuleSetting => ({
-  title: "Replication", name: "replication", root: "ReplicationConfiguration", rules: ["Rule"], empty: "No rule copies new objects to another bucket.",
+  title: "Replication", noun: "replication", name: "replication", root: "ReplicationConfiguration", rules: ["Rule"],
+  removal: "The copies in the destination stay. Later objects are not copied.", empty: "No rule copies new objects to another bucket.",
   note: "A rule copies the objects that are written from now on. Saving it enables versioning in both buckets, and creates an IAM role for the copying if the bucket names none.",
   fields: {
-    destination: {label: "Destination bucket", suggestions: bucketNames, help: "For another S3 store that an operator has added, write store:NAME."},
+    destination: {...bucketField("Destination bucket"), help: "For another S3 store that an operator has added, write store:NAME."},
     prefix, markers: {label: "Also copy deletions, as delete markers", check: true}, enabled,
   },
   valuesOf: rule => ({
@@ -157,6 +179,6 @@ export const replication = (bucket: string): RuleSetting => ({
     ID: former.ID, Priority: former.Priority ?? String(1 + Math.max(0, ...others.map(one => Number(textAt(one, "Priority"))))), Status: status(enabled),
     Filter: {Prefix: prefix}, DeleteMarkerReplication: {Status: status(markers)}, Destination: {Bucket: bucketArn(destination)},
   }),
-  prepare: ({destination}, stored) => prepareReplication(bucket, destination, stored),
+  store: ({destination}, stored, write) => storeReplication(bucket, destination, stored, write),
   columns: {Destination: destinationOf, Keys: keysOf},
 });

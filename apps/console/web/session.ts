@@ -20,6 +20,7 @@ export const takesSecrets = isSecureContext && site.takesSecrets;
 
 /** The reload drops all that the former session has loaded. */
 export function replaceSession(next: Session): void {
+  sessionStorage.removeItem("account");
   sessionStorage.setItem("session", JSON.stringify(next));
   location.reload();
 }

@@ -8,6 +8,7 @@ export type Fields = Record<string, string>;
 const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 const stamp = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, "");
 export const hex = (bytes: Uint8Array): string => Array.from(bytes, one => one.toString(16).padStart(2, "0")).join("");
+export const base64 = (bytes: Uint8Array): string => btoa(String.fromCharCode(...bytes));
 export const escape = (text: string): string => encodeURIComponent(text).replace(/[!'()*]/g, one => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
 export const queryText = (query: Fields): string => Object.keys(query).sort().map(name => `${escape(name)}=${escape(query[name])}`).join("&");
 

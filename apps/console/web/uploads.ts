@@ -1,58 +1,81 @@
 // The uploads of this tab. They go on while the user looks at other pages.
-import {call, element, pathOf, Refusal, text, type Answer} from "./aws";
+import {call, element, pathOf, Refusal, text, unless, type Answer, type Options} from "./aws";
 import {reason} from "./format";
 import {reloadAll} from "./hooks";
+import {base64, sha256, type Fields} from "./signing";
 
 export interface Upload {
-  bucket: string, key: string, file: File, sent: number, error: string, stop: AbortController, replaces: boolean,
+  bucket: string, key: string, file: File, sent: number, error: string, stop: AbortController,
   state: "waiting" | "running" | "done" | "exists" | "failed",
+  /** The object that has the name. Its ETag is empty if the user may not read it. */
+  found?: {etag: string},
+  /** An attempt has ended without a reply. */
+  mayHaveArrived?: boolean,
 }
 
-const partBytesMin = 16 << 20, partsMax = 10_000, attemptsMax = 4, runningMax = 3;
+const partBytesMin = 16 << 20, partsMax = 10_000, runningMax = 3, outageMsMax = 60_000, pauseMs = 1000;
 export const uploads: Upload[] = [];
 const waiting: Upload[] = [];
-let running = 0;
+/** All uploads share the outage, so that a long one ends the whole queue soon. */
+let running = 0, outageBegan = 0;
 
 addEventListener("beforeunload", event => { if (running > 0) event.preventDefault(); });
 
-async function putPiece(one: Upload, from: number, to: number, options: Parameters<typeof call>[2]): Promise<Answer> {
-  for (let attempt = 1; ; attempt++) {
+async function send(one: Upload, method: string, options: Options): Promise<Answer> {
+  for (;;) {
     try {
-      const progress = (sent: number): void => { one.sent = from + sent; };
-      return await call("PUT", pathOf(one.bucket, one.key), {...options, body: one.file.slice(from, to), signal: one.stop.signal, progress});
+      const answer = await call(method, pathOf(one.bucket, one.key), {...options, signal: one.stop.signal});
+      if (method === "PUT") outageBegan = 0;
+      return answer;
     } catch (failure) {
-      if (attempt === attemptsMax || !(failure instanceof Refusal) || failure.status !== 503) throw failure;
-      await new Promise(resume => setTimeout(resume, 1000 * attempt));
+      if (!(failure instanceof Refusal) || ![502, 503, 504].includes(failure.status) || one.stop.signal.aborted) throw failure;
+      one.mayHaveArrived ||= method === "PUT";
+      if (Date.now() - (outageBegan ||= Date.now()) > outageMsMax) throw failure;
+      await new Promise(resume => setTimeout(resume, pauseMs));
     }
   }
 }
 
-async function putParts(one: Upload, uploadId: string): Promise<void> {
-  const path = pathOf(one.bucket, one.key), step = Math.max(partBytesMin, Math.ceil(one.file.size / partsMax));
+const putPiece = (one: Upload, from: number, to: number, options: Options): Promise<Answer> =>
+  send(one, "PUT", {...options, body: one.file.slice(from, to), progress: sent => { one.sent = from + sent; }});
+
+async function putParts(one: Upload, headers: Fields, condition: Fields): Promise<void> {
+  const uploadId = text((await send(one, "POST", {query: {uploads: ""}, headers})).xml, "UploadId");
+  const step = Math.max(partBytesMin, Math.ceil(one.file.size / partsMax));
   try {
     let parts = "";
     for (let from = 0, number = 1; from < one.file.size; from += step, number++) {
-      const {headers} = await putPiece(one, from, from + step, {query: {uploadId, partNumber: String(number)}});
-      parts += `<Part>${element("PartNumber", number)}${element("ETag", headers.etag)}</Part>`;
+      const part = await putPiece(one, from, from + step, {query: {uploadId, partNumber: String(number)}});
+      parts += `<Part>${element("PartNumber", number)}${element("ETag", part.headers.etag)}</Part>`;
     }
-    await call("POST", path, {query: {uploadId}, body: `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`});
+    await send(one, "POST", {query: {uploadId}, headers: condition, body: `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`});
   } catch (failure) {
-    await call("DELETE", path, {query: {uploadId}}).catch(() => { one.error = " Its parts still take space."; });
+    await call("DELETE", pathOf(one.bucket, one.key), {query: {uploadId}}).catch(() => { one.error = " Its parts still take space."; });
     throw failure;
   }
 }
 
-const unless = (...statuses: number[]) => (failure: unknown): null => {
-  if (failure instanceof Refusal && statuses.includes(failure.status)) return null;
-  throw failure;
-};
-
+/** The node stores the file only if the name is still free, or still has the object that the user has chosen to replace. */
 async function transfer(one: Upload): Promise<"done" | "exists"> {
-  const path = pathOf(one.bucket, one.key), headers = {"content-type": one.file.type || "application/octet-stream"};
-  if (!one.replaces && await call("HEAD", path).catch(unless(403, 404))) return "exists";
-  const begun = one.file.size > partBytesMin && await call("POST", path, {query: {uploads: ""}, headers});
-  await (begun ? putParts(one, text(begun.xml, "UploadId")) : putPiece(one, 0, one.file.size, {headers}));
-  return "done";
+  const look = (): Promise<Answer | null> => send(one, "HEAD", {headers: {"x-amz-checksum-mode": "ENABLED"}}).catch(unless(400, 403, 404));
+  const isSmall = one.file.size <= partBytesMin;
+  let there = one.found ? null : await look();
+  if (!there) {
+    const headers = {"content-type": one.file.type || "application/octet-stream"};
+    const condition: Fields = !one.found ? {"if-none-match": "*"} : one.found.etag ? {"if-match": one.found.etag} : {};
+    try {
+      await (isSmall ? putPiece(one, 0, one.file.size, {headers: {...headers, ...condition}, summed: true}) : putParts(one, headers, condition));
+      return "done";
+    } catch (failure) {
+      if (one.found && failure instanceof Refusal && failure.code === "NoSuchKey") return transfer(Object.assign(one, {found: undefined}));
+      if (!(failure instanceof Refusal) || failure.code !== "PreconditionFailed") throw failure;
+    }
+    there = await look();
+  }
+  if (one.mayHaveArrived && isSmall && there?.headers["x-amz-checksum-sha256"] === base64(await sha256(one.file))) return "done";
+  one.error = (one.found ? "Somebody has written this object again." : "An object has this name.") + one.error;
+  one.found = {etag: there?.headers.etag ?? ""};
+  return "exists";
 }
 
 async function work(): Promise<void> {
@@ -70,16 +93,21 @@ async function work(): Promise<void> {
   reloadAll();
 }
 
-/** Starts an upload, repeats a failed one, or lets one replace the object that it has found. */
-export function resume(one: Upload): void {
-  waiting.push(Object.assign(one, {replaces: one.replaces || one.state === "exists", state: "waiting", sent: 0, error: "", stop: new AbortController()}));
+function enqueue(one: Upload): void {
+  if (running === 0) outageBegan = 0;
+  waiting.push(Object.assign(one, {state: "waiting", sent: 0, error: "", stop: new AbortController()}));
   if (running < runningMax) void work();
 }
 
+/** Repeats a failed upload, or lets one replace the object that it has found. It does nothing unless the upload is still in that state. */
+export function resume(one: Upload, from: "failed" | "exists"): void {
+  if (one.state === from) enqueue(one);
+}
+
 export function upload(bucket: string, key: string, file: File): void {
-  const one: Upload = {bucket, key, file, sent: 0, error: "", stop: new AbortController(), replaces: false, state: "waiting"};
+  const one: Upload = {bucket, key, file, sent: 0, error: "", stop: new AbortController(), state: "waiting"};
   uploads.push(one);
-  resume(one);
+  enqueue(one);
 }
 
 /** Uploads a dropped file, or all files in a dropped folder. */

@@ -2,10 +2,10 @@
 import json
 import unittest
 
-import boto3
 from botocore.exceptions import ClientError
 
-from tests.process.console.fixtures import InBrowser, Served, add_addresses, page, scratch
+from tests.process.console.fixtures import InBrowser, Served, add_addresses, page, root_client, scratch
+from tests.process.console.form_checks import FormChecks, covers
 from tests.support.cluster import Cluster, dunlin, free_ports, wait_for
 from tests.support.issuer import Issuer
 from tests.support.slapd import Slapd
@@ -14,12 +14,6 @@ from tests.support.vault_provider import VAULT, VaultProvider
 ROLES = "arn:aws:iam::000000000000:role/"
 GRANTS = """grant = [{value = "admins", operator = "change"}, {claim = "/access/roles", value = "auditors", operator = "read"},
                      {value = "staff", role = "staff"}, {value = "builders", role = "builder"}]\n"""
-
-
-def root_client(cluster, service):
-    root = cluster.environment()
-    return boto3.client(service, "us-east-1", endpoint_url=cluster.url("n1"), aws_access_key_id=root["AWS_ACCESS_KEY_ID"],
-                        aws_secret_access_key=root["AWS_SECRET_ACCESS_KEY"])
 
 
 def add_roles(cluster, *trust):
@@ -40,7 +34,7 @@ def session():
     return json.loads(page.run("return sessionStorage.getItem('session')"))
 
 
-class Company(Served):
+class Company(FormChecks, Served):
     nodes = 1
 
     @classmethod
@@ -71,8 +65,11 @@ class Company(Served):
         page.see(name)
         self.assertEqual((session()["name"], session()["mayChange"]), (name, may_change))
 
+    @covers("sign_in.provider sign_in.role")
     def test_claims_give_operator_rights_and_roles(self):
-        self.by_provider(email="olga@example.org", groups=["staff", "admins"])
+        self.issuer.person = {"email": "olga@example.org", "groups": ["staff", "admins"]}
+        open_afresh(self.port)
+        self.go_on("sign_in.provider", "Nodes and leaders")
         self.expect_operator("olga@example.org", True)
         self.issuer.methods = ["client_secret_post"]
         self.by_provider(sub="rita-17", email="olga@example.org", email_verified=False, access={"roles": ["auditors"]})
@@ -81,8 +78,7 @@ class Company(Served):
         self.by_provider(groups=["staff", "builders"])
         page.fill(role=ROLES + "builder")
         self.check_looks("choose-a-role")
-        page.click("Use this role")
-        page.see("reports")
+        self.go_on("sign_in.role", "reports")
         self.assertNotIn("ticket", session())
         self.assertEqual(page.act("Create bucket", bucket="built"), "")
         self.check_sign_out()
@@ -101,12 +97,13 @@ class Company(Served):
         self.secret.unlink()
         wait_for("a warning", 30, lambda: "console_secret_file" in dunlin("status", self.cluster.file).stdout)
 
+    @covers("sign_in.password")
     def test_directory_groups_give_operator_rights_and_roles(self):
         for name, password, refusal in ("olga", "wrong", "password is wrong"), ("nobody", None, "No grant gives you"):
             self.by_password(name, password)
             page.see(refusal)
         self.check_looks("company-sign-in")
-        self.by_password("rita")
+        self.go_on("sign_in.password", "Nodes and leaders", user="rita", password="rita secret")
         self.expect_operator("rita", False)
         self.check_sign_out()
         self.by_password("alice")

@@ -1,5 +1,7 @@
 """Importing this module starts the one browser that all tests of the console share."""
 import atexit
+import contextlib
+import functools
 import http.client
 import json
 import os
@@ -21,6 +23,12 @@ atexit.register(shutil.rmtree, scratch)
 page = Browser(scratch)
 atexit.register(page.driver.quit)
 
+# The entries of the menu and the buttons that a window of 1280 by 800 does not show, although the page is scrolled to them.
+OUT_OF_SIGHT = """return [...document.querySelectorAll('nav a, aside button, main button')].filter(one => {
+    const own = one.getBoundingClientRect(), box = (one.closest('.scroll, nav') ?? document.body).getBoundingClientRect();
+    return one.checkVisibility() && (own.right > box.right + 1 || own.bottom > box.bottom + 1);
+}).map(one => one.innerText)"""
+
 
 def place(**values):
     return "buckets?" + urllib.parse.urlencode(values)
@@ -31,8 +39,18 @@ def row(name):
     return f'//tr[.//a[.="{name}"]]'
 
 
+def row_with(text):
+    return f'//tr[contains(., "{text}")]'
+
+
 def card(title):
     return f'//section[header/h2="{title}"]'
+
+
+def root_client(cluster, service):
+    root = cluster.environment()
+    return boto3.client(service, "us-east-1", endpoint_url=cluster.url("n1"), aws_access_key_id=root["AWS_ACCESS_KEY_ID"],
+                        aws_secret_access_key=root["AWS_SECRET_ACCESS_KEY"])
 
 
 def add_addresses(cluster, **ports):
@@ -58,6 +76,7 @@ class InBrowser(unittest.TestCase):
             if folder := os.environ.get("DUNLIN_SCREENSHOTS"):
                 page.driver.save_screenshot(f"{folder}/{type(self).__name__}-{name.split('?')[0]}-{width}-{scheme}.png")
         self.assertEqual(len(backgrounds), 2)
+        self.assertEqual(page.run(OUT_OF_SIGHT), [], name)
 
 
 class Served(InBrowser):
@@ -100,11 +119,22 @@ class Served(InBrowser):
         page.until("the node refuses the session", lambda: page.run("return sessionStorage.session") == "{}")
         page.see("Use your buckets")
 
+    @functools.cached_property
+    def iam(self):
+        return root_client(self.cluster, "iam")
+
+    def admin(self, path, **order):
+        """Returns the admin API's reply, which must not be a refusal."""
+        token = pathlib.Path(self.cluster.folder, "data/admin-token").read_text().strip()
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.cluster.ports["n1"]["admin"], timeout=60)) as line:
+            line.request("POST" if order else "GET", path, json.dumps(order) if order else None, {"Authorization": f"Bearer {token}"})
+            reply = json.load(line.getresponse())
+        self.assertFalse(reply.get("error") or reply.get("refusal"), reply)
+        return reply
+
     def create_user(self, name, *allowed):
         """Returns the user's access key and secret."""
-        root = self.cluster.environment()
-        iam = boto3.client("iam", "us-east-1", endpoint_url=self.cluster.url("n1"), aws_access_key_id=root["AWS_ACCESS_KEY_ID"],
-                           aws_secret_access_key=root["AWS_SECRET_ACCESS_KEY"])
+        iam = self.iam
         iam.create_user(UserName=name)
         if allowed:
             document = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **one} for one in allowed]}

@@ -48,11 +48,11 @@ class Forms(Served):
         rule, = self.s3.get_bucket_cors(Bucket="told")["CORSRules"]
         self.assertEqual([rule["AllowedOrigins"], rule["AllowedMethods"]], [["https://a.example", "https://b.example"], ["GET", "PUT"]])
 
-        self.assertEqual(page.act("Set encryption"), "")
+        self.assertEqual(page.act("Set encryption", algorithm="AES256"), "")
         self.assertEqual(self.s3.put_object(Bucket="told", Key="one")["ServerSideEncryption"], "AES256")
         self.assertEqual(page.act("Set encryption", algorithm="aws:kms"), "")
         self.assertEqual(self.s3.put_object(Bucket="told", Key="one")["ServerSideEncryption"], "aws:kms")
-        self.assertEqual(page.act("Set lock", mode="GOVERNANCE", time="3"), "")
+        self.assertEqual(page.act("Set lock", isOn="yes", mode="GOVERNANCE", time="3"), "")
         page.see("locked for 3 days")
         self.s3.put_object(Bucket="told", Key="one")
         self.assertEqual(self.s3.head_object(Bucket="told", Key="one")["ObjectLockMode"], "GOVERNANCE")
@@ -67,7 +67,7 @@ class Forms(Served):
         self.assertNotIn("QueueConfigurations", self.s3.get_bucket_notification_configuration(Bucket="told"))
 
         page.go(place(bucket="told", object="one"))
-        self.assertEqual([page.act("Set legal hold"), page.act("Set retention", days="10")], ["", ""])
+        self.assertEqual([page.act("Set legal hold"), page.act("Set retention", until="2090-01-01T00:00")], ["", ""])
         self.assertEqual(self.s3.head_object(Bucket="told", Key="one")["ObjectLockLegalHoldStatus"], "ON")
         page.go(place(bucket="told"))
         self.assertRegex(page.act("Delete", row("one"), versions="yes"), "Deleted 1 object, but could not delete 1.*object lock")
@@ -75,7 +75,7 @@ class Forms(Served):
     def test_one_form_sets_up_replication(self):
         self.s3.create_bucket(Bucket="mirror")
         self.open_settings("origin")
-        self.assertIn("NoSuchBucket", page.act("Add rule", card("Replication"), destination="absent"))
+        self.assertIn("There is no bucket absent", page.act("Add rule", card("Replication"), destination="absent"))
         self.assertNotIn("Status", self.s3.get_bucket_versioning(Bucket="origin"))
         for prefix in "a/", "b/":
             self.assertEqual(page.act("Add rule", card("Replication"), destination="mirror", prefix=prefix), "")
@@ -94,7 +94,7 @@ class Forms(Served):
         self.s3.delete_public_access_block(Bucket="shop")
         page.see("Make public")
         everybody = json.dumps({"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::shop/*"}]})
-        self.assertIn("Confirm that first", page.act("Edit document", body=everybody))
+        self.assertIn("Confirm this first", page.act("Edit document", body=everybody))
         self.assertEqual(self.anonymous("/shop/imgs/a"), 403)
         self.assertEqual(page.act("Edit document", body=everybody, opens="yes"), "")
         self.assertEqual(self.anonymous("/shop/imgs/a"), 200)
@@ -154,7 +154,8 @@ class Forms(Served):
     def test_identities_are_edited_and_deleted_with_their_parts(self):
         self.sign_in()
         page.go("users")
-        self.assertIn("The user was not created", page.act("Create user", UserName="temp", bucket="Not A Bucket"))
+        self.s3.create_bucket(Bucket="anything")
+        self.assertIn("Nothing was changed", page.act("Create user", UserName="temp", bucket="anything", folder="x" * 30_000))
         client = self.client_of(page.act("Create user", UserName="temp", bucket="anything"))
         page.go("users?show=Policies")
         page.act("Create policy", PolicyName="changing")

@@ -3,10 +3,11 @@ import re
 import subprocess
 
 from tests.process.console.fixtures import InBrowser, page, scratch
+from tests.process.console.form_checks import FormChecks, covers
 from tests.support.cluster import BINARY, Cluster, dunlin, wait_for
 
 
-class Lab(InBrowser):
+class Lab(FormChecks, InBrowser):
     def open_lab(self, **shape):
         cluster = Cluster(**shape)
         self.addCleanup(cluster.close)
@@ -20,6 +21,7 @@ class Lab(InBrowser):
         for number in numbers:
             page.run("document.querySelectorAll('.node')[arguments[0] - 1].click()", number)
 
+    @covers("lab.run")
     def test_clicks_become_a_scenario_that_replays(self):
         file = self.open_lab()
         self.assertEqual(page.run("return fetch('api/lab', {method: 'POST', body: '\"heal()\"'}).then(answer => answer.status)"), 401)
@@ -33,10 +35,8 @@ class Lab(InBrowser):
         page.see("No link to n3")
         page.see("The cluster is down")
         self.check_looks("lab")
-        for line, words in ("crsh 'n1'", "did you mean"), ("print('at' .. 'time', now())", "attime"):
-            page.fill(line=line)
-            page.click("Run")
-            page.see(words)
+        for line, words in ("print('fir' .. 'st')", "first"), ("crsh 'n1'", "did you mean"), ("print('at' .. 'time', now())", "attime"):
+            self.go_on("lab.run", words, line=line)
         page.click("Save as a scenario")
         wait_for("the scenario", 20, (scratch / "lab.lua").exists)
         ran = dunlin("run", file, str(scratch / "lab.lua"), "--seed", "7")
@@ -50,4 +50,4 @@ class Lab(InBrowser):
         page.click("Crash")
         page.see("49 of 50")
         self.check_looks("fifty")
-        self.assertLess(page.find(".racks")[0].rect["height"], 860)
+        self.assertLess(page.find(".racks")[0].rect["height"], 800)

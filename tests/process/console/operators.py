@@ -21,7 +21,7 @@ USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", 
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
                   "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn1",
-                  "damage": "No object or file is known to be lost"}
+                  "damage": "No object or file is known to be lost", "settings": "objects.replica_sets", "backups": "takes no backups"}
 
 
 class Operators(Served):
@@ -54,11 +54,7 @@ class Operators(Served):
         page.go("caches")
         self.assertEqual(page.act("Set", '//tr[td="bucket"]', staleness_max="7s"), "")
         self.assertIn('"staleness_max_ms": 7000', json.dumps(self.cluster.ask_admin("n3", "/coherence")))
-        self.assertIn("has not done it", page.act("Set", '//tr[td="bucket"]', staleness_max="soon"))
-        self.assertEqual(page.act("Drop"), "")
-        page.go("balance")
-        self.assertEqual(page.act("Change", key="accept.ceiling", value="0.91"), "")
-        page.see("0.91")
+        self.assertIn("is not a duration", page.act("Set", '//tr[td="bucket"]', staleness_max="soon"))
         page.go("files")
         self.assertEqual(page.act("Create file bucket", bucket="home", clients="10.0.0.0/8"), "")
         page.see("squashed")
@@ -72,9 +68,9 @@ class Operators(Served):
         page.until("a fifth partition", lambda: len(page.find("tbody tr")) == 5, 60)
         page.go("nodes")
         page.click("Drain")
-        page.until("the refusal of a drain without a spare node", lambda: page.find("dialog [role=alert]") and page.find("dialog :disabled"))
+        page.until("the refusal of a drain without a spare node", lambda: page.find("dialog [role=alert]") and "Show plan" in page.text())
 
-    def test_a_bucket_moves_to_a_new_class(self):
+    def test_a_class_needs_enough_nodes(self):
         self.s3.create_bucket(Bucket="films")
         self.s3.put_object(Bucket="films", Key="one", Body=content(1, 2 << 20))
         self.sign_in()
@@ -84,8 +80,6 @@ class Operators(Served):
         page.see("2+1, 1 per host")
         self.check_looks("classes")
         page.go("classes?bucket=films")
-        self.assertEqual(page.act("Change class", name="thin"), "")
-        page.see("thin\t2+1\t2")
         self.check_looks("protection")
 
     def test_a_dead_target_shows_its_backlog_and_its_error(self):
@@ -124,6 +118,7 @@ class Operators(Served):
         views = "status coherence balance layout actors requests traffic v1/buckets nfs-clients nfs-locks/home".split()
         routes = [("GET", path, 200, 200) for path in ["cluster", "all/traffic", *(f"node/n2/{one}" for one in views)]]
         routes += [("POST", f"node/n2/{one}", 403, 400) for one in ("layout", "cache", "balance", "quota")]
+        routes += [("POST", f"node/n2/v1/{one}", 403, 200) for one in ("settings", "backups")]
         routes += [("POST", f"node/n2/{one}", 404, 404) for one in ("backup", "inspect", "recover", "faults", "nodes", "region")]
         routes += [("POST", "node/n2/v1/audit/records", 403, 200)]
         routes += [("GET", "node/n2/log", 403, 200), ("POST", "node/n2/v1/buckets", 403, 200), ("GET", "all/log", 404, 404),
@@ -172,7 +167,8 @@ class Customers(Served):
         self.check_looks("tenants")
         self.assertEqual(client.request("GET", "/billed/a").status, 403)
         page.go("usage")
-        page.act("Filter", tenant="acme")
+        page.fill(tenant="acme")
+        page.click("Search")
         page.see("billed")
         self.assertRegex(page.text(), r"billed\s+space\s+1\s+3(.0)? KiB")
         self.check_looks("usage")
@@ -195,7 +191,8 @@ class Degraded(Served):
             os.kill(pids["n2"], signal.SIGKILL)
             self.sign_in()
             page.see("The cluster is down")
-            for name, words in {**OPERATOR_PAGES, "pools": "the root partition does not answer", "damage": "got no answer"}.items():
+            for name, words in {**OPERATOR_PAGES, "pools": "the root partition does not answer", "damage": "got no answer",
+                                "settings": "root partition does not answer", "backups": "answer"}.items():
                 page.go(name)
                 page.see(words)
                 self.check_looks(name)

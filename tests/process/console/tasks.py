@@ -49,7 +49,7 @@ class Tasks(Served):
         with self.task(6):
             page.click("Buckets")
             page.click("Settings", row("site"))
-            self.assertEqual(page.act("Set quota", gib="2"), "")
+            self.assertEqual(page.act("Set quota", size="2 GiB"), "")
         page.go("buckets")
         page.until("the list", lambda: re.search(r"secret\s+0 B\s+0\s+objects\s+base.*site public\s+7 B of 2.0 GiB\s+2\s", page.text(), re.S))
         self.check_looks("buckets")

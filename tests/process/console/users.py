@@ -4,6 +4,7 @@ import re
 
 from selenium.webdriver import ActionChains, Keys
 from tests.process.console.fixtures import Served, add_addresses, page, place, scratch
+from tests.process.console.form_checks import FormChecks, covers
 from tests.support.certificate import self_signed
 from tests.support.cluster import content, dunlin, free_ports, sha, wait_for
 from tests.support.world import WEST, World, make_in_west
@@ -23,7 +24,7 @@ class Users(Served):
         self.check_looks("buckets")
         page.go(place(bucket="photos", show="Settings"))
         self.assertIn("MalformedPolicy", page.act("Edit document", body="{"))
-        self.assertEqual([page.act("Enable versioning"), page.act("Add rule", abort="7"), page.act("Set quota", gib="2")], [""] * 3)
+        self.assertEqual([page.act("Enable versioning"), page.act("Add rule", abort="7"), page.act("Set quota", size="2 GiB")], [""] * 3)
         page.see("of 2.0 GiB")
         page.see("abort uploads after 7 days")
         self.check_looks("settings")
@@ -76,7 +77,7 @@ class Users(Served):
                               lambda: [one for one in set(scratch.iterdir()) - before if not re.search("crdownload|chromium", one.name)])
             self.assertEqual(saved.read_text(), script)
         self.assertIn("X-Amz-Expires=86400", page.act("Share", time="1 day"))
-        self.assertEqual(page.act("Set tag", key="kind", value="a b"), "")
+        self.assertEqual(page.act("Add tag", key="kind", value="a b"), "")
         self.assertEqual(self.s3.get_object_tagging(Bucket="hostile", Key=key)["TagSet"], [{"Key": "kind", "Value": "a b"}])
         self.check_looks("object")
         page.go(place(bucket="hostile", prefix="a/../"))
@@ -159,10 +160,10 @@ class Encrypted(Served):
         self.assertIn("https://127.0.0.1", page.act("Share", time="1 day"))
 
 
-class Regions(Served):
+class Regions(FormChecks, Served):
     @classmethod
     def setUpClass(cls):
-        world = World(nodes=1)
+        cls.world = world = World(nodes=1)
         cls.addClassCleanup(world.close)
         cls.cluster = world.east
         add_addresses(world.east, console=free_ports(1)[0])
@@ -185,12 +186,21 @@ class Regions(Served):
         page.go(place(bucket="far", object="letter"))
         page.see("across the gate")
 
+    @covers("standby.switch")
     def test_a_standby_shows_and_can_be_switched(self):
         self.s3.create_bucket(Bucket="copied")
         self.assertEqual(dunlin("standby", "add", self.cluster.file, "copied", WEST).returncode, 0)
         self.sign_in()
-        page.go("replication")
+        self.visit("replication")
         page.see("serving")
         self.check_looks("replication")
-        page.act("Switch")
+        self.do("standby.switch", "copied", lambda: self.admin("/v1/replication")["links"][0]["state"], "standing by")
         page.see("standing by")
+
+    def test_the_region_that_has_stopped_is_unreachable(self):
+        self.sign_in()
+        page.go("regions")
+        page.see("joined")
+        self.world.west.kill("n1")
+        page.see("unreachable", 20)
+        self.check_looks("regions-degraded")

@@ -15,7 +15,7 @@ TEST(NodeStatus, KeepsItsDocumentedJson) {
       R"("known_commit":9,"learner":false,"release":22,"members":["n1"],"first_hash":"",)"
       R"("last_hash":"","resting":true,"founding":"3b944338b623ccc5","backup_age_s":0}],)"
       R"("storage":{"bytes":0,"free_bytes":1099511627776,"pages":3},"disks":[{"folder":"/a",)"
-      R"("class":"ssd","state":"serving","pages":3,"bytes":0,"room":7}],"warnings":[],)"
+      R"("class":"ssd","state":"serving","pages":3,"bytes":0,"room":7,"capacity":0}],"warnings":[],)"
       R"("troubles":["late"],"trouble_kinds":["job"],"bundle":"c5","certificate_ends":"2056-12-28",)"
       R"("doubts":[],"roster":{"epoch":0,"holders":["n1"],"removed":[],"partitions":[],)"
       R"("spares":[],"sets":[{"class":"base","nodes":["n1"],"needed":1,"quorum":1,"count":64,)"

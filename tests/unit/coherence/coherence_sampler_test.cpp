@@ -50,6 +50,7 @@ struct CoherenceSampler : testing::Test {
   leader at;
   std::vector<std::string> errors;
   std::shared_ptr<fake_lease> lease = std::make_shared<fake_lease>();
+  std::shared_ptr<notices> board = std::make_shared<notices>();
   coherence_sampler_actor sampler;
 
   CoherenceSampler() {
@@ -57,6 +58,7 @@ struct CoherenceSampler : testing::Test {
       if (severity == log::level::error) errors.push_back(line);
     });
     coherence_sampler_options options;
+    options.board = board;
     options.router = world.system.spawn(fake_router, &at);
     options.lease_holder = world.system.spawn(fake_holder, lease.get());
     options.query_for = [](const leased_item&) { return v1::RoutedQuery(); };
@@ -118,6 +120,18 @@ TEST_F(CoherenceSampler, X2SaysLoudlyWhatWasStalerThanItsBound) {
   EXPECT_EQ(report().violations, 1u);
   ASSERT_EQ(errors.size(), 1u);
   EXPECT_NE(errors[0].find("coherence.bound_exceeded"), std::string::npos);
+}
+
+TEST_F(CoherenceSampler, X2AnExceededBoundIsATroubleForTenMinutes) {
+  at.reply.mutable_change_age()->set_next_tick(9);
+  at.reply.mutable_change_age()->set_age_us(600'000);
+  serve(7);
+  at.reply.mutable_change_age()->set_age_us(40'000);
+  for (const auto troubles : {1U, 0U}) {
+    world.advance(std::chrono::minutes(6));
+    serve(7);
+    EXPECT_EQ(board->all(notices::weight::trouble).size(), troubles);
+  }
 }
 
 TEST_F(CoherenceSampler, X2ALeaseThatHoldsAfterTheLeaderHasShownAChangeExceedsItsBound) {

@@ -1,15 +1,17 @@
 import type {VNode} from "preact";
-import {current, getAll, post, type Report} from "../api";
+import {current, get, getAll, post, type Report} from "../api";
 import {bytes, command, count, duration, percent} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
-import {Card, Lines, Meter, Page, Show, Silent, Table} from "../parts/widgets";
+import {Card, Lines, Meter, Notice, Page, Show, Silent, Table, Text} from "../parts/widgets";
+import type {Fields} from "../signing";
 
 interface Admission {
   own: {level: number, connections: number}, limits: number[], accepted: number, refused: number, moved_away: number, draining: boolean,
   legs: {client: string, age_ms: number, requests: number, bytes_in: number, bytes_out: number, demand: number, attempt: number}[],
 }
-interface Status {settings: {known: number, in_use: string, changes: string} | null, admission: Admission | null}
+interface Settings {version: number, known: number, in_use: string, changes: string, mistakes: string}
+interface Status {settings: Settings | null, admission: Admission | null}
 
 const heaviestShown = 10;
 
@@ -18,12 +20,32 @@ function firstAttempt({own, limits, draining}: Admission): string {
   return draining ? "none: draining" : index < 0 ? "none" : `attempt ${index + 1}`;
 }
 
+const valuesIn = ({in_use}: Settings): Fields => Object.fromEntries([...in_use.matchAll(/^(\S+) = (.*)$/gm)].map(one => one.slice(1)));
+
+function BalanceSettings({node, of}: {node: string, of: Settings}): VNode {
+  const read = async (key: string): Promise<Fields> => {
+    const now = (await get<{settings: Settings}>("/balance", node)).settings;
+    return {value: valuesIn(now)[key], version: String(now.known)};
+  };
+  return <Card title="Settings">
+    {of.changes ? <Lines of={of.changes}/> : <p class="muted">Nothing overrides the cluster's settings.</p>}
+    <details><summary>All settings in use</summary><Table rows={Object.entries(valuesIn(of))} id={([key]) => key} columns={{
+      "Key": ([key]) => <code>{key}</code>,
+      "Value": ([, value]) => <code><Text of={value}/></code>,
+      "": ([key]) => <Action form="balance.edit" label="Edit" title={`Change ${key} on all nodes`} fields={{value: {label: "Value"}}} read={() => read(key)}
+        command={({value}) => command("admin", "balance", "set", "FILE", `${key}=${value}`)}
+        run={({value, version}) => post("/balance", {set: {[key]: value}, expected_version: Number(version)})}/>,
+    }}/></details>
+  </Card>;
+}
+
 function Balancing({reports}: {reports: Report<Status>[]}): VNode {
   const nodes = current(reports).flatMap(({node, admission}) => admission ? [{...admission, node}] : []);
   const legs = nodes.flatMap(({node, legs}) => legs.map(one => ({...one, node}))).sort((a, b) => b.demand - a.demand).slice(0, heaviestShown);
-  const settings = current(reports).find(one => one.settings)?.settings;
+  const settled = current(reports).flatMap(({node, settings}) => settings ? [{node, settings}] : []).sort((a, b) => b.settings.version - a.settings.version);
   return <>
     <Silent among={reports}/>
+    {settled.filter(one => one.settings.mistakes).map(one => <Notice tone="warn"><Text of={`${one.node} does not use the newest settings: ${one.settings.mistakes}`}/></Notice>)}
     <Card title="Load against the threshold of each attempt" actions={<small>Each mark is the threshold of one attempt.</small>}>
       <Table rows={nodes} empty="No access node takes connections from a balancer." columns={{
         "Node": one => one.node,
@@ -40,13 +62,7 @@ function Balancing({reports}: {reports: Report<Status>[]}): VNode {
       Client: one => one.client, Node: one => one.node, Attempt: one => one.attempt, Age: one => duration(one.age_ms),
       Requests: one => count(one.requests), Received: one => bytes(one.bytes_in), Sent: one => bytes(one.bytes_out),
     }}/></Card>
-    {settings && <Card title="Settings" actions={<Action label="Change" title="Change a setting on all nodes"
-      fields={{key: {label: "Key", choices: settings.in_use.match(/^\S+/gm) ?? []}, value: {label: "Value"}}}
-      command={({key, value}) => command("admin", "balance", "set", "FILE", `${key}=${value}`)}
-      run={({key, value}) => post("/balance", {set: {[key]: value}, expected_version: settings.known})}/>}>
-      {settings.changes ? <Lines of={settings.changes}/> : <p class="muted">The settings are those of the topology file.</p>}
-      <details><summary>All settings in use</summary><Lines of={settings.in_use}/></details>
-    </Card>}
+    {settled.length > 0 && <BalanceSettings node={settled[0].node} of={settled[0].settings}/>}
   </>;
 }
 

@@ -2,97 +2,115 @@
 import type {VNode} from "preact";
 import {kmsKeys, may, type BucketRights} from "../account";
 import {post} from "../api";
-import {bytes, command, count} from "../format";
+import {bytes, command, plural} from "../format";
 import {useLoaded} from "../hooks";
+import {wholeNumber} from "../inputs";
 import {Action} from "../parts/action";
-import {readSetting, RuleCard, SettingCard, withValues, writeSetting, type Setting} from "../parts/setting";
+import type {Field} from "../parts/field";
+import {quotaFields, quotaLimits, quotaOptions, quotaValues} from "../parts/quota";
+import {readSetting, RuleCard, SettingCard, writeSetting, type Placed, type Setting} from "../parts/setting";
 import {Card, Meter, Notice, Show} from "../parts/widgets";
-import {cors, hasVersioning, lifecycle, lockModes, notifications, replication, setVersioning} from "../rules";
+import {cors, lifecycle, lockModes, notifications, replication, setVersioning, versioningOf, withVersioning} from "../rules";
 import {session} from "../session";
 import type {Fields} from "../signing";
 import {textAt, trees, type Tree} from "../xml";
 import {BucketAccess} from "./bucket_access";
 
-interface Placed {bucket: string, mayChange: boolean}
+const encryption: Setting = {title: "Encryption", noun: "encryption", name: "encryption", root: "ServerSideEncryptionConfiguration"};
+const lock: Setting = {title: "Object lock", noun: "object lock", name: "object-lock", root: "ObjectLockConfiguration", hasNoDelete: true};
 
-const encryption: Setting = {title: "Encryption", name: "encryption", root: "ServerSideEncryptionConfiguration"};
-const lock: Setting = {title: "Object lock", name: "object-lock", root: "ObjectLockConfiguration", hasNoDelete: true};
+const versioningStates: Fields = {
+  "": "A write replaces the former contents.", "Enabled": "The bucket keeps every version.",
+  "Suspended": "Versioning is suspended. The earlier versions stay, and a write or deletion destroys what was written without versioning.",
+};
 
 function Versioning({bucket, mayChange}: Placed): VNode {
-  const status = useLoaded(() => hasVersioning(bucket)), isOn = status.data;
-  return <Card title="Versioning" actions={mayChange && isOn !== undefined &&
-    <Action label={isOn ? "Suspend versioning" : "Enable versioning"} run={() => setVersioning(bucket, isOn ? "Suspended" : "Enabled")}>
-      <p>{isOn ? "The versions that exist stay." : "Old versions take space until you or a lifecycle rule delete them."}</p>
+  const status = useLoaded(() => versioningOf(bucket)), isOn = status.data === "Enabled", label = isOn ? "Suspend versioning" : "Enable versioning";
+  return <Card title="Versioning" actions={mayChange && status.data !== undefined &&
+    <Action form="versioning.switch" label={label} title={`${label} in ${bucket}`} danger={isOn} run={() => setVersioning(bucket, isOn ? "Suspended" : "Enabled")}>
+      <p>{isOn ? "The versions that exist stay. What is written from now on is lost for good when it is replaced or deleted."
+        : "Old versions take space until you or a lifecycle rule delete them. Versioning can later be suspended, but not turned off."}</p>
     </Action>}>
-    <Show of={status}>{() => <p class="muted">{isOn ? "The bucket keeps every version." : "A write replaces the former contents."}</p>}</Show>
+    <Show of={status}>{now => <p class="muted">{versioningStates[now]}</p>}</Show>
   </Card>;
 }
 
 function Quota({bucket}: {bucket: string}): VNode {
   interface Use {bytes: number, objects: number, bytes_max: number | null, objects_max: number | null, counting: boolean}
-  const use = useLoaded(async () => (await post<{quota: Use | null}>("/quota", {bucket, action: "show"})).quota);
-  const set = async (gib: string): Promise<void> => {
-    if (!/^\d{1,6}$/.test(gib)) throw new Error("Give a whole number of GiB.");
-    const wish = {bucket, action: "set", bytes_max: Number(gib) * 2 ** 30, objects_max: use.data?.objects_max ?? undefined};
+  const order = async (action: string, more = {}): Promise<Use | null> => (await post<{quota: Use | null}>("/quota", {bucket, action, ...more})).quota;
+  const use = useLoaded(() => order("show"));
+  const read = (): Promise<Fields> => order("show").then(now => quotaValues(now?.bytes_max, now?.objects_max));
+  const set = async (values: Fields, before: Fields): Promise<void> => {
+    const limits = quotaLimits(values, before);
     // Each call counts another part of a large bucket.
-    while ((await post<{quota: Use}>("/quota", wish)).quota.counting);
+    while ((await order("set", {bytes_max: limits.bytes, objects_max: limits.objects}))?.counting);
   };
   return <Card title="Quota" actions={<>
-    <Action label="Set quota" fields={{gib: {label: "GiB"}}} run={({gib}) => set(gib)} command={({gib}) => command("admin", "quota", "set", "FILE", bucket, "--bytes", `${gib}GiB`)}/>
-    {use.data && <Action label="Remove quota" command={() => command("admin", "quota", "reset", "FILE", bucket)} run={() => post("/quota", {bucket, action: "reset"})}/>}
+    <Action form="quota.edit" label="Set quota" title={`Set the quota of ${bucket}`} fields={quotaFields("Objects")} read={read}
+      command={values => command("admin", "quota", "set", "FILE", bucket, ...quotaOptions(values))} run={(values, {before}) => set(values, before)}/>
+    {use.data && <Action form="quota.remove" label="Remove quota" title={`Remove the quota of ${bucket}`} danger read={read}
+      command={() => command("admin", "quota", "reset", "FILE", bucket)} run={() => order("reset")}><p>The bucket can then grow without a limit.</p></Action>}
   </>}><Show of={use}>{quota => !quota ? <p class="muted">The bucket has no quota.</p> : <>
-    <p>{count(quota.objects)} objects take {bytes(quota.bytes)}{quota.bytes_max !== null && ` of ${bytes(quota.bytes_max)}`}.</p>
-    {quota.bytes_max !== null && <Meter value={quota.bytes / quota.bytes_max}/>}
+    <p>The bucket has {plural(quota.objects, "object")}{quota.objects_max !== null && ` of ${quota.objects_max}`}, and
+      takes {bytes(quota.bytes)}{quota.bytes_max !== null && ` of ${bytes(quota.bytes_max)}`}.</p>
+    <Meter value={Math.max(quota.bytes / (quota.bytes_max ?? Infinity), quota.objects / (quota.objects_max ?? Infinity))}/>
   </>}</Show></Card>;
 }
 
-/** The encryption of a file bucket cannot be turned off. */
+/** A file bucket that is encrypted stays so. */
+export const encryptionFields = (mayEnd: () => Promise<boolean>, keys: () => Promise<string[]>): Record<string, Field> => ({
+  algorithm: {
+    label: "Encrypt new objects",
+    choices: async () => ({...await mayEnd() && {"": "No"}, "AES256": "With the cluster's key (SSE-S3)", "aws:kms": "With a KMS key (SSE-KMS)"}),
+  },
+  key: {label: "Key", optional: true, hint: "the account's default key", suggestions: keys, when: values => values.algorithm === "aws:kms"},
+});
+
 function Encryption({isFinal, ...placed}: Placed & {isFinal: boolean}): VNode {
-  const keys = useLoaded(() => kmsKeys(placed.bucket).catch(() => [])).data;
-  const valuesOf = (stored: Tree): Fields => ({
+  const {bucket} = placed, valuesOf = (stored: Tree): Fields => ({
     algorithm: textAt(stored, "Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm"), key: textAt(stored, "Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID"),
   });
+  const read = async (): Promise<Fields> => valuesOf(await readSetting(bucket, encryption));
   const store = async ({algorithm, key}: Fields): Promise<void> => {
-    const [rule] = trees(await readSetting(placed.bucket, encryption), "Rule");
-    const byDefault = !!algorithm && {SSEAlgorithm: algorithm, KMSMasterKeyID: key || undefined};
-    await writeSetting(placed.bucket, encryption, {Rule: {...rule, ApplyServerSideEncryptionByDefault: byDefault, BucketKeyEnabled: algorithm === "aws:kms" && "true"}});
+    const [rule] = trees(await readSetting(bucket, encryption), "Rule");
+    await writeSetting(bucket, encryption, {Rule: {...rule, ApplyServerSideEncryptionByDefault: !!algorithm && {SSEAlgorithm: algorithm, KMSMasterKeyID: key || undefined}}});
   };
-  const form = (stored: Tree): VNode | null => {
-    if (!keys) return null;
-    const {algorithm, key} = valuesOf(stored), known = [...new Set([key, ...keys])].filter(Boolean);
-    const choices = {"AES256": "With the cluster's key (SSE-S3)", "aws:kms": "With a KMS key (SSE-KMS)", ...!isFinal && {"": "No"}};
-    return <Action label="Set encryption" run={store} fields={{
-      algorithm: {label: "Encrypt new objects", choices, value: algorithm || "AES256"},
-      key: {label: "Key", value: known[0], optional: true, suggestions: async () => known, when: values => values.algorithm === "aws:kms"},
-    }}><p class="muted">The objects that the bucket has now stay as they are.{isFinal && " A file bucket stays encrypted for good."}</p></Action>;
-  };
-  return <SettingCard {...placed} of={encryption} actions={form}>{stored => {
+  return <SettingCard {...placed} of={encryption} actions={
+    <Action form="encryption.edit" label="Set encryption" title={`Set the encryption of ${bucket}`} read={read} run={store}
+      fields={encryptionFields(async () => !isFinal || !(await read()).algorithm, () => kmsKeys(bucket))}>
+      <p class="muted">The objects that the bucket has now stay as they are.{isFinal && " A file bucket stays encrypted for good."}</p>
+    </Action>}>{stored => {
     const {algorithm, key} = valuesOf(stored);
     return <p class="muted">{!algorithm ? "New objects are encrypted only if their writer asks for it."
       : `New objects are encrypted with ${algorithm === "AES256" ? "the cluster's key" : key ? `the key ${key}` : "the account's default KMS key"}.`}</p>;
   }}</SettingCard>;
 }
 
+const lockFields: Record<string, Field> = {
+  isOn: {label: "Enable object lock and versioning. Neither can be turned off again in this bucket.", check: "required", when: values => !values.wasOn},
+  mode: {label: "Retention of new objects", choices: {"": "None by default", ...lockModes}},
+  time: {label: "For", clean: (text, {unit}) => wholeNumber(text, 1, unit === "Years" ? 100 : 36_500), when: values => values.mode},
+  unit: {label: "Unit", choices: ["Days", "Years"], when: values => values.mode},
+};
+
 function Lock(placed: Placed): VNode {
-  const valuesOf = (stored: Tree): Fields => {
+  const {bucket} = placed, valuesOf = (stored: Tree): Fields => {
     const years = textAt(stored, "Rule/DefaultRetention/Years");
-    return {mode: textAt(stored, "Rule/DefaultRetention/Mode"), time: years || textAt(stored, "Rule/DefaultRetention/Days"), unit: years ? "Years" : "Days"};
+    return {
+      wasOn: textAt(stored, "ObjectLockEnabled"), mode: textAt(stored, "Rule/DefaultRetention/Mode"),
+      time: years || textAt(stored, "Rule/DefaultRetention/Days"), unit: years ? "Years" : "Days",
+    };
   };
-  const isTimed = (values: Fields): string => values.mode;
-  const fields = {
-    mode: {label: "Retention of new objects", choices: {"": "None by default", ...lockModes}},
-    time: {label: "For", least: 1, when: isTimed}, unit: {label: "Unit", choices: ["Days", "Years"], when: isTimed},
-  };
-  const store = async ({mode, time, unit}: Fields): Promise<void> => {
-    if (!await hasVersioning(placed.bucket)) await setVersioning(placed.bucket, "Enabled");
-    await writeSetting(placed.bucket, lock, {ObjectLockEnabled: "Enabled", Rule: !!mode && {DefaultRetention: {Mode: mode, [unit]: time}}});
-  };
-  return <SettingCard {...placed} of={lock} actions={stored => <Action label="Set lock" fields={withValues(fields, valuesOf(stored))} run={store}>
-    {!stored.ObjectLockEnabled && <Notice tone="warn">This enables object lock and versioning. Neither can be turned off again in this bucket.</Notice>}
-  </Action>}>{stored => {
-    const {mode, time, unit} = valuesOf(stored);
-    return <p class="muted">{mode ? `New objects are locked for ${time} ${unit.toLowerCase()}, in ${mode.toLowerCase()} mode.`
-      : stored.ObjectLockEnabled ? "Objects can be locked one by one." : "Objects cannot be locked."}</p>;
+  const store = ({mode, time, unit}: Fields): Promise<void> =>
+    withVersioning([bucket], () => writeSetting(bucket, lock, {ObjectLockEnabled: "Enabled", Rule: !!mode && {DefaultRetention: {Mode: mode, [unit]: time}}}));
+  return <SettingCard {...placed} of={lock} actions={
+    <Action form="object-lock.edit" label="Set lock" title={`Set the object lock of ${bucket}`} fields={lockFields}
+      read={async () => valuesOf(await readSetting(bucket, lock))} run={store}>
+      {({mode}) => mode === "COMPLIANCE" && <Notice tone="warn">Nobody can delete a new object or the bucket before this time has passed, not even an operator.</Notice>}
+    </Action>}>{stored => {
+    const {wasOn, mode, time, unit} = valuesOf(stored);
+    return <p class="muted">{mode ? `New objects are locked for ${plural(Number(time), unit === "Years" ? "year" : "day")}, in ${mode.toLowerCase()} mode.`
+      : wasOn ? "Objects can be locked one by one." : "Objects cannot be locked."}</p>;
   }}</SettingCard>;
 }
 

@@ -4,16 +4,20 @@ import {useState} from "preact/hooks";
 import {bucketRights, may, reachableBuckets, type BucketSummary, type Size} from "../account";
 import {post} from "../api";
 import {call, element, pathOf} from "../aws";
-import {bytes, count, link, plural, reason, sum} from "../format";
+import {bytes, count, link, plural, sum} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Action} from "../parts/action";
-import {Badge, Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
+import {orUndo, type Progress} from "../parts/form";
+import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
+import {bucketExists, bucketField, folderOf, newBucketField} from "../places";
 import {setVersioning} from "../rules";
 import {session, site} from "../session";
 import type {Fields} from "../signing";
+import {Public} from "./bucket_access";
 import {BucketSettings, maySeeSettings} from "./bucket_settings";
+import {emptyFolder, mayWalk, Sizes, typedName} from "./bucket_walks";
 import {CreateFileBucket, FileSystem, fileTabs} from "./file_system";
-import {Folder, folderOf} from "./folder";
+import {Folder, isInSnapshot} from "./folder";
 import {ObjectDetails} from "./object";
 import {Versions} from "./versions";
 
@@ -22,13 +26,21 @@ const allAccounts = "All accounts";
 
 const about = (size: Size): string => size.exact ? "" : "~";
 const sizeText = (size: Size): string => about(size) + bytes(size.bytes) + (size.bytes_max === undefined ? "" : ` of ${bytes(size.bytes_max)}`);
-const Public = ({of}: {of?: BucketSummary}): VNode => <>{of?.public && <Badge tone="warn">public</Badge>}</>;
 
 async function createBucket({bucket, versions, locks}: Fields): Promise<void> {
-  // In one region, S3 takes the repeated creation of an own bucket for a success.
-  if (await call("HEAD", pathOf(bucket)).then(() => true, () => false)) throw new Error(`The bucket ${bucket} exists already.`);
   await call("PUT", pathOf(bucket), {body: placement, headers: {...locks && {"x-amz-bucket-object-lock-enabled": "true"}}});
-  if (versions && !locks) await setVersioning(bucket, "Enabled").catch(failure => { throw new Error(`The bucket is created, but without versioning. ${reason(failure)}`); });
+  if (versions && !locks) await orUndo(() => setVersioning(bucket, "Enabled"), () => call("DELETE", pathOf(bucket)), "The bucket is created, but without versioning.");
+}
+
+function DeleteBucket({bucket}: {bucket: string}): VNode {
+  const run = async ({contents}: Fields, progress: Progress): Promise<string> => {
+    const emptied = contents && await emptyFolder(bucket, "", progress);
+    await call("DELETE", pathOf(bucket)).catch(failure => { throw emptied ? new Error(`${emptied} The bucket stays. ${failure.message}`) : failure; });
+    return `${emptied} The bucket ${bucket} is deleted.`.trim();
+  };
+  return <Action form="bucket.delete" label="Delete" danger stoppable title={`Delete the bucket ${bucket}`} run={run} fields={{
+    contents: {label: "First destroy all its objects, old versions and delete markers, for good", check: true}, name: {...typedName(bucket), when: values => values.contents},
+  }}><p>Only an empty bucket can be deleted. Its settings are lost, and anybody can then take its name.</p></Action>;
 }
 
 function OwnBuckets({after}: {after?: string}): VNode {
@@ -52,7 +64,7 @@ function OwnBuckets({after}: {after?: string}): VNode {
           "": ({name: bucket, kind, may_delete, may_configure}) => <div class="row">
             {kind === "files" && fileTabs.length > 0 && <a class="button" href={link("buckets", {bucket, show: "Export"})}>Export</a>}
             {may_configure && <a class="button" href={link("buckets", {bucket, show: "Settings"})}>Settings</a>}
-            {may_delete && <Action label="Delete" danger title={`Delete the empty bucket ${bucket}?`} run={() => call("DELETE", pathOf(bucket))}/>}
+            {may_delete && <DeleteBucket bucket={bucket}/>}
           </div>,
         }}/>
       {next && <a href={link("buckets", {after: next})}>Next page</a>}
@@ -76,27 +88,31 @@ function EveryBucket({after = ""}: {after?: string}): VNode {
 }
 
 function BucketList({show, after}: Place): VNode {
-  const bucket = {label: "Name"}, isOwn = session.signer && !(session.ticket && show === allAccounts);
+  const isOwn = session.signer && !(session.ticket && show === allAccounts);
   const fields = {
-    bucket: {...bucket, help: "Use 3 to 63 lower-case letters, digits, hyphens and dots."}, versions: {label: "Keep every version of an object", check: true},
+    bucket: newBucketField, versions: {label: "Keep every version of an object", check: true},
     locks: {label: "Allow object lock", check: true, help: "This also keeps every version, and cannot be turned off again."},
   };
   return <Page title="Buckets" actions={<>
     {session.signer && session.ticket &&
       <Tabs of={{"Default account": link("buckets"), [allAccounts]: link("buckets", {show: allAccounts})}} chosen={isOwn ? "Default account" : allAccounts}/>}
-    {isOwn && <Action label="Open by name" fields={{bucket}} run={async values => { location.hash = link("buckets", values); }}>
+    {isOwn && <Action form="bucket.open" label="Open by name" title="Open a bucket by its name" fields={{bucket: bucketField("Name")}}
+      run={async values => { location.hash = link("buckets", values); }}>
       <p class="muted">The list lacks the buckets that other accounts share with you.</p>
     </Action>}
     {!session.ticket && may("files:CreateFileBucket") && <CreateFileBucket/>}
-    {isOwn && may("s3:CreateBucket") && <Action label="Create bucket" primary fields={fields} run={createBucket}/>}
+    {/* In one region, S3 takes the repeated creation of an own bucket for a success. */}
+    {isOwn && may("s3:CreateBucket") && <Action form="bucket.create" label="Create bucket" title="Create a bucket" primary fields={fields}
+      conflict={async ({bucket}) => await bucketExists(bucket) && `The bucket ${bucket} exists already.`}
+      run={values => createBucket(values).then(() => `The bucket ${values.bucket} is created.`)}/>}
   </>}>{isOwn ? <OwnBuckets after={after}/> : <EveryBucket after={after}/>}</Page>;
 }
 
-function Path({bucket, path}: {bucket: string, path: string}): VNode {
-  const names = path.split("/"), last = names.pop() ?? "";
+function Path({bucket, path, show}: {bucket: string, path: string, show: string}): VNode {
+  const names = path.split("/"), last = names.pop() ?? "", place = {bucket, ...["Sizes", "Versions"].includes(show) && {show}};
   return <>
-    <a href={link("buckets", {bucket})}><Text of={bucket}/></a>{" / "}
-    {names.map((name, at) => <><a href={link("buckets", {bucket, prefix: `${names.slice(0, at + 1).join("/")}/`})}><Text of={name}/></a>{" / "}</>)}
+    <a href={link("buckets", place)}><Text of={bucket}/></a>{" / "}
+    {names.map((name, at) => <><a href={link("buckets", {...place, prefix: `${names.slice(0, at + 1).join("/")}/`})}><Text of={name}/></a>{" / "}</>)}
     <Text of={last}/>
   </>;
 }
@@ -105,15 +121,17 @@ function Bucket({bucket = "", prefix = "", object, show = "Objects", after, vers
   const path = object ?? prefix, loaded = useLoaded(() => bucketRights(bucket, folderOf(path))), rights = loaded.data, summary = rights?.bucket;
   // A user who may manage the file system but not read it gets no summary, and comes by a link.
   const ofKind = summary?.kind === "files" || fileTabs.includes(show) ? fileTabs : rights && may("s3:ListBucketVersions", rights) ? ["Versions"] : [];
-  const shown = rights ? ["Objects", ...ofKind, ...maySeeSettings(rights) ? ["Settings"] : []] : [];
+  const isLive = !rights || !isInSnapshot(path, rights);
+  const shown = rights ? ["Objects", ...ofKind, ...isLive && mayWalk(rights) ? ["Sizes"] : [], ...maySeeSettings(rights) ? ["Settings"] : []] : [];
   const tabs = Object.fromEntries(shown.map(one => [one, link("buckets", {bucket, prefix: path, show: one})]));
-  return <Page title={<Path bucket={bucket} path={path}/>} actions={<>
+  return <Page title={<Path bucket={bucket} path={object || show === "Versions" ? path : folderOf(path)} show={show}/>} actions={<>
     <Public of={summary}/>
     {summary?.size && <small>{plural(summary.size.objects, "object")}, {sizeText(summary.size)}</small>}
     {shown.length > 1 && <Tabs of={tabs} chosen={show}/>}
   </>}>
     <Show of={loaded}>{known => object ? <ObjectDetails bucket={bucket} name={object} rights={known}/>
       : show === "Settings" ? <BucketSettings bucket={bucket} rights={known}/>
+      : show === "Sizes" ? <Sizes bucket={bucket} folder={folderOf(prefix)}/>
         : show === "Versions" ? <Versions bucket={bucket} prefix={prefix} after={after} version={version} rights={known}/>
           : fileTabs.includes(show) ? <FileSystem page="buckets" bucket={bucket} show={show} after={after}/>
             : <Folder bucket={bucket} prefix={prefix} after={after} rights={known}/>}</Show>

@@ -1,12 +1,14 @@
 import type {VNode} from "preact";
 import {current, getAll, post, type Report} from "../api";
-import {command, count, duration, percent, reason, sum} from "../format";
+import {tableForm} from "../cluster_settings";
+import {command, count, duration, percent, plural, reason, sum} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
 import {Badge, Card, Meter, Page, Show, Silent, Table} from "../parts/widgets";
 
 type Figures = Partial<Record<string, number>>;
 interface Cache {type: string, mode: string, figures: Figures}
+type OnNode = Cache & {node: string};
 interface Coherence {announcer: Figures | null, queue: {figures: Figures, backlogs: {node: string, rows: number}[]} | null, caches: Cache[]}
 
 const total = (caches: Cache[], name: string): number => sum(caches.map(one => one.figures[name] ?? 0));
@@ -39,14 +41,22 @@ function Flow({reports}: {reports: Report<Coherence>[]}): VNode {
   </svg></div>;
 }
 
-async function instruct(reports: Report<Coherence>[], wish: object): Promise<void> {
-  const failures = await Promise.all(reports.map(({node}) => post<{caches: {error?: string}[]}>("/cache", wish, node)
-    .then(said => said.caches.find(one => one.error)?.error, reason).then(error => error && `${node} has not done it: ${error}.`)));
-  if (failures.some(Boolean)) throw new Error(failures.filter(Boolean).join(" "));
+async function drop(reports: Report<Coherence>[], type: string): Promise<void> {
+  const failures = await Promise.all(reports.map(({node}) => post<{caches: {error?: string}[]}>("/cache", {type, drop: true}, node)
+    .then(reply => reply.caches.find(one => one.error)?.error, reason).then(error => error && `${node} has not done it: ${error}.`)));
+  if (failures.some(Boolean)) throw new Error(`${failures.filter(Boolean).join(" ")}${failures.every(Boolean) ? "" : " The other nodes have."}`);
+}
+
+/** The widest bound comes first. */
+function Bounds({of}: {of: OnNode[]}): VNode {
+  const boundOf = (one: Cache): number => one.mode === "bounded" ? one.figures.staleness_max_ms ?? 0 : 0, all = [...new Set(of.map(boundOf))].sort((a, b) => b - a);
+  return <>{all.map(bound => <p class={all.length > 1 ? "sentence" : ""}>
+    {bound ? duration(bound) : "0"}{all.length > 1 && <small> on {[...new Set(of.filter(one => boundOf(one) === bound).map(one => one.node))].join(", ")}</small>}
+  </p>)}</>;
 }
 
 function Types({reports}: {reports: Report<Coherence>[]}): VNode {
-  const caches = current(reports).flatMap(one => one.caches);
+  const caches = current(reports).flatMap(({node, caches}) => caches.map((one): OnNode => ({...one, node})));
   const rows = [...new Set(caches.map(one => one.type))].sort().map(type => {
     const all = caches.filter(one => one.type === type), bound = most(all.filter(one => one.mode === "bounded"), "staleness_max_ms");
     return {type, all, bound, worst: most(all, "staleness_max_us") / 1000, exceeded: total(all, "bound_exceeded_total")};
@@ -57,15 +67,15 @@ function Types({reports}: {reports: Report<Coherence>[]}): VNode {
     "Hits": one => total(one.all, "lookups_total") ? percent(total(one.all, "hits_total") / total(one.all, "lookups_total")) : "–",
     "Worst sample": one => one.exceeded ? <Badge tone="bad">{one.exceeded} beyond the bound</Badge> : total(one.all, "samples_total") ? duration(one.worst) : "–",
     "Staleness": one => one.bound ? <Meter value={one.worst / one.bound} marks={[1]} tone={one.exceeded ? "bad" : "accent"}/> : "Validated on every read",
-    "Bound": one => duration(one.bound),
+    "Bound": one => <Bounds of={one.all}/>,
     "": ({type, all}) => <div class="row">
-      <Action label="Set" title={`Set the ${type} caches`} run={set => instruct(reports, {type, set})}
-        fields={{mode: {label: "Mode", choices: ["bounded", "validated"], value: all[0].mode}, staleness_max: {label: "Bound", value: `${most(all, "staleness_max_ms")}ms`}}}
-        command={set => command("cache", "set", "FILE", type, ...Object.entries(set).map(pair => pair.join("=")))}>
-        <p>The setting applies to each node until it restarts.</p>
+      <Action form="cache.edit" label="Set" title={`Set the ${type} caches of all nodes`}
+        {...tableForm(`cache.${type}`, ["mode", "staleness_max"], {mode: all.some(one => one.mode === "bounded") ? "bounded" : "validated"})}
+        fields={{mode: {label: "Mode", choices: ["bounded", "validated"]}, staleness_max: {label: "Bound", hint: "1s"}}}>
+        <p>A bounded cache may answer with what was current so long ago. A validated one is never stale.</p>
       </Action>
-      <Action label="Drop" title={`Empty the ${type} caches`} command={() => command("cache", "drop", "FILE", type)} run={() => instruct(reports, {type, drop: true})}>
-        <p>The nodes will fetch {count(total(all, "items"))} items again as they need them.</p>
+      <Action form="cache.drop" label="Drop" title={`Empty the ${type} caches`} command={() => command("cache", "drop", "FILE", type)} run={() => drop(reports, type)}>
+        <p>The nodes will fetch {plural(total(all, "items"), "item")} again as they need them.</p>
       </Action>
     </div>,
   }}/>;

@@ -3,25 +3,12 @@ import type {VNode} from "preact";
 import {get, getCluster, post} from "../api";
 import {bytes, command, link, percent} from "../format";
 import {useLoaded, type Place} from "../hooks";
-import {Action, Form} from "../parts/action";
+import {protection as protectionText} from "../inputs";
+import {allBucketNames} from "../operator_lists";
+import {Action} from "../parts/action";
+import {allClasses, classChoices, classOrder, classPlan, protectionOf, standardClass, type ClassReport} from "../parts/class_change";
+import {Form} from "../parts/form";
 import {Badge, Card, Notice, Page, Show, Table, Text, toneOf} from "../parts/widgets";
-
-interface ClassState {
-  name: string, description: string, state: string, is_default: boolean, external: boolean, raw_bytes: number,
-  storage_classes: string[],
-}
-interface Tier {storage_class: string, class_name: string}
-interface ClassReport {
-  next: string,
-  classes: ClassState[],
-  promises: {class_name: string, quota_bytes: number, used_bytes: number, factor: number}[],
-  policy: {tiers: Tier[], metadata_copies: number},
-  inherited: Tier[],
-  metadata_copies: number,
-  pinning: "NO_LABELS" | "TOO_FEW_NODES" | "MOVING" | "PINNED",
-  labels: string[],
-  shares: {class_name: string, protection: string, bytes: number, pending_bytes: number, unreadable_bytes: number}[],
-}
 
 function addClass({name, protection, domain}: Record<string, string>): Promise<unknown> {
   const [data, parity] = protection.split("+").map(Number);
@@ -29,8 +16,12 @@ function addClass({name, protection, domain}: Record<string, string>): Promise<u
 }
 
 function AllClasses(): VNode {
-  const fields = {name: {label: "Name"}, protection: {label: "Copies or code", hint: "4+2"}, domain: {label: "Failure domain", choices: ["host", "rack", "zone"]}};
-  return <Page title="Storage classes" actions={<Action label="Add class" fields={fields} run={addClass}
+  const fields = {
+    name: {label: "Name"}, protection: {label: "Copies or code", hint: "3 or 4+2", clean: protectionText}, domain: {label: "Failure domain", choices: ["host", "rack", "zone"]},
+  };
+  return <Page title="Storage classes" actions={<Action form="class.add" label="Add class" title="Add a storage class" fields={fields}
+    conflict={async ({name}) => (await allClasses()).some(one => one.name === name) && `The class ${name} exists already.`}
+    run={values => addClass(values).then(() => `The class ${values.name} is added.`)}
     command={({name, protection, domain}) => command("class", "add", "FILE", name, protection.includes("+") ? "--code" : "--copies", protection, "--domain", domain)}/>}>
     <Show of={useLoaded(() => Promise.all([get<ClassReport>("/v1/classes"), getCluster()]), 5000)}>{([{classes, promises}, {view}]) => <>
       <Card><Table rows={classes} columns={{
@@ -48,16 +39,18 @@ function AllClasses(): VNode {
       }}/></Card>
     </>}</Show>
     <Card title="Protection of a bucket">
-      <Form label="Show" fields={{bucket: {label: "Bucket"}}} run={({bucket}) => Promise.resolve(location.assign(link("classes", {bucket})))}/>
+      <Form form="protection.open" label="Show" fields={{bucket: {label: "Bucket", suggestions: allBucketNames}}}
+        run={({bucket}) => protectionOf(bucket).then(() => location.assign(link("classes", {bucket})))}/>
     </Card>
   </Page>;
 }
 
 function Protection({bucket, after}: {bucket: string, after: string}): VNode {
-  const report = useLoaded(() => get<ClassReport>(`/protection/${encodeURIComponent(bucket)}/${encodeURIComponent(after)}`), 5000);
-  return <Page title={bucket} actions={<Action label="Change class" fields={{name: {label: "Class"}}}
-    command={({name}) => command("policy", "set", "FILE", bucket, "--class", name)}
-    run={({name}) => post("/v1/classes", {action: "SET", bucket, policy: {tiers: [{storage_class: "STANDARD", class_name: name}]}})}/>}>
+  const report = useLoaded(() => protectionOf(bucket, after), 5000);
+  return <Page title={bucket} actions={<Action form="bucket_class.edit" label="Change class" title={`Change the class of ${bucket}`} danger
+    fields={{name: {label: "Class", choices: classChoices}}} read={async () => ({name: standardClass(await protectionOf(bucket))})}
+    plan={({name}) => classPlan(bucket, name)} command={({name}) => command("policy", "set", "FILE", bucket, "--class", name)}
+    run={({name}) => post("/v1/classes", classOrder(bucket, name)).then(() => `The bucket ${bucket} has the class ${name}, and its data move there.`)}/>}>
     <Show of={report}>{({classes, policy, inherited, metadata_copies, pinning, labels, shares, next}) => <>
       {pinning === "TOO_FEW_NODES" && <Notice tone="warn">
         Keys and small objects are not pinned to {labels.join(", ")}, because too few database nodes have these labels.</Notice>}

@@ -1,7 +1,7 @@
 // The lost objects and the scrubs.
 import type {VNode} from "preact";
 import {get, post} from "../api";
-import {bytes, command, count, when} from "../format";
+import {bytes, command, count, moment} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
 import {Badge, Card, Notice, Page, Show, Table, Text} from "../parts/widgets";
@@ -16,10 +16,12 @@ interface Report {counts: {lost: number, accepted: number, overflowed: boolean},
 
 const decoded = (base64: string): string => new TextDecoder().decode(Uint8Array.from(atob(base64), one => one.charCodeAt(0)));
 const nameOf = (one: Loss): string => one.target.inode ? decoded(one.path) || "(a file without a name)" : decoded(one.target.key);
-const moment = (ms: number): string => when(new Date(ms).toISOString());
 
 export function Damage(): VNode {
-  const scrub = <Action label="Scrub the cluster" command={() => command("scrub", "FILE", "--detach")} run={() => post("/v1/damage", {action: "SCRUB"})}/>;
+  const scrub = <Action form="scrub.start" label="Scrub the cluster" title="Scrub the cluster" command={() => command("scrub", "FILE", "--detach")}
+    run={() => post("/v1/damage", {action: "SCRUB"}).then(() => "The scrub has begun. This page shows its progress.")}>
+    <p>The cluster checks in the background that every object and file can be read.</p>
+  </Action>;
   return <Page title="Damage" actions={scrub}>
     <Show of={useLoaded(() => get<Report>("/v1/damage"), 3000)}>{({counts, losses, scrubs, next}) => <>
       {counts.lost > 0 && <Notice tone="bad">Lost objects and files: {count(counts.lost)}. Bring a disk back, restore them with

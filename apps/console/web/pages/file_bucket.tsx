@@ -78,8 +78,14 @@ function Directories(view: View): VNode {
 }
 
 function Tuning(view: View): VNode {
-  return <Card title="Proposals of the optimizer" actions={<Action label="Apply" command={() => command("bucket", "tune", "FILE", view.bucket, "--apply")}
-    run={() => post("/v1/buckets", {action: "TUNE", bucket: view.bucket, apply: true})}/>}>
+  const {bucket} = view, read = async (): Promise<Record<string, string>> => ({
+    changes: (await get<BucketReport>(`/file-proposals/${encodeURIComponent(bucket)}/`)).proposals.map(one => `${one.setting} = ${one.value}`).join(", "),
+  });
+  return <Card title="Proposals of the optimizer" actions={<Action form="tuning.apply" label="Apply" title={`Apply the proposals for ${bucket}`} read={read}
+    command={() => command("bucket", "tune", "FILE", bucket, "--apply")}
+    run={async ({changes}) => changes ? post("/v1/buckets", {action: "TUNE", bucket, apply: true}) : "There was nothing to apply."}>
+    {({changes}) => <p>{changes ? `This sets ${changes}.` : "There are no proposals."}</p>}
+  </Action>}>
     <Show of={useReport("file-proposals", view)}>{({proposals}) => <Table rows={proposals} empty="The settings suit the measured use." columns={{
       Setting: one => one.setting, Value: one => one.value, Reason: one => one.reason,
     }}/>}</Show>

@@ -1,11 +1,12 @@
 // Who may mount a file bucket and where, who owns its uploads, and its class.
 import type {VNode} from "preact";
-import {get} from "../api";
-import {asCommand, describe, giveOrder, listOfWords, mayOrder, type Export, type ExportRule, type FileLimits, type FileView, type Ids} from "../file_orders";
+import {asCommand, describe, giveOrder, mayOrder, rulesOf, type Export, type ExportRule, type FileLimits, type FileView, type Ids} from "../file_orders";
 import {plural} from "../format";
-import {Action, type Field} from "../parts/action";
+import {listOfWords, unixIds, unixMode} from "../inputs";
+import {Action} from "../parts/action";
+import {classChoices, classPlan, protectionOf, standardClass} from "../parts/class_change";
 import {Copy} from "../parts/copy";
-import {withValues} from "../parts/setting";
+import type {Field} from "../parts/field";
 import {Card, Lines, Notice, Table, Text} from "../parts/widgets";
 import type {Fields} from "../signing";
 
@@ -13,16 +14,7 @@ const flavors = ["sys", "krb5", "krb5i", "krb5p"];
 const idsText = (ids?: Ids | null): string => ids ? `${ids.uid}:${ids.gid}` : "";
 const modeText = (mode: number): string => mode.toString(8).padStart(4, "0");
 
-function idsOf(text: string): Ids | undefined {
-  const [, uid, gid] = /^(\d{1,10}):(\d{1,10})$/.exec(text.trim()) ?? [];
-  if (!uid && text.trim()) throw new Error("Give a user id and a group id, such as 1500:1600.");
-  return uid ? {uid: Number(uid), gid: Number(gid)} : undefined;
-}
-
-function modeOf(text: string): number {
-  if (!/^[0-7]{3,4}$/.test(text) || !parseInt(text, 8)) throw new Error("Give an octal mode above 0, such as 640.");
-  return parseInt(text, 8);
-}
+const idsOf = (text: string): Ids | undefined => text ? {uid: Number(text.split(":")[0]), gid: Number(text.split(":")[1])} : undefined;
 
 const valuesOf = ({clients, read_only, trust_root, security, needs_tls, users}: ExportRule): Fields => ({
   clients: clients.join(", "), access: read_only ? "read" : "write", users: users?.squash_all ? "all" : trust_root ? "none" : "root",
@@ -38,8 +30,8 @@ function ruleOf({clients, access, users, anonymous, groups, security, tls, ports
   };
 }
 
-/** The export's own fields are its first rule. */
-const rulesOf = (files: Export): Fields[] => files.clients.length > 0 ? [files, ...files.rules].map(valuesOf) : [];
+const shownRules = (files: Export): Fields[] => rulesOf(files).map(valuesOf);
+const currentRules = async (bucket: string): Promise<Fields[]> => shownRules((await describe(bucket)).bucket.files);
 
 const optionsOf = ({access, users, anonymous, groups, security, tls, ports}: Fields): string[] => [
   ...access === "read" ? ["--read-only"] : [], ...users === "all" ? ["--all-squash"] : users === "none" ? ["--no-root-squash"] : [],
@@ -53,19 +45,11 @@ function exportWords(bucket: string, [first, ...more]: Fields[]): string[] {
     ...more.flatMap(rule => ["--rule", [networks(rule), ...optionsOf(rule)].join(" ")])];
 }
 
-/** An export is replaced as a whole, so this refuses if somebody else has changed it since the page has read it. */
-async function storeRules(bucket: string, shown: Fields[], wanted: Fields[]): Promise<void> {
-  const [first, ...rules] = wanted.map(ruleOf);
-  if (JSON.stringify(rulesOf((await describe(bucket)).bucket.files)) !== JSON.stringify(shown))
-    throw new Error("Somebody has changed the export meanwhile. Close the dialog to see its new state.");
-  await giveOrder("EXPORT", bucket, {files: {...first, rules}});
-}
-
 const ruleFields = (limits?: FileLimits): Record<string, Field> => ({
   clients: {label: "Networks", hint: "10.0.0.0/24", help: limits && `They must lie within ${limits.networks.join(", ")}.`},
   access: {label: "Access", choices: {write: "Read and write", read: "Read only"}},
   users: {label: "Users", choices: {root: "Root acts as the anonymous user", all: "Everybody acts as the anonymous user", ...limits?.root !== false && {none: "Root acts as root"}}},
-  anonymous: {label: "Anonymous user and group", hint: "65534:65534", optional: true, when: ({users}) => users !== "none"},
+  anonymous: {label: "Anonymous user and group", hint: "65534:65534", optional: true, clean: unixIds, when: ({users}) => users !== "none"},
   security: {label: "Security flavors", hint: `empty for all of ${flavors.join(", ")}`, optional: true},
   tls: {label: "Admit only clients that use TLS", check: true},
   groups: {label: "Look up the groups of users on the server", check: true},
@@ -73,13 +57,31 @@ const ruleFields = (limits?: FileLimits): Record<string, Field> => ({
 });
 
 function Rules(view: FileView): VNode {
-  const {name, files} = view.bucket, rules = rulesOf(files), fields = ruleFields(view.limits);
+  const {name, files} = view.bucket, rules = shownRules(files), fields = ruleFields(view.limits);
   const mayChange = mayOrder("files:PutExport", view), mayOpen = mayChange && view.limits?.networks.length !== 0;
-  const changing = (wanted: (values: Fields) => Fields[]) => ({
-    command: asCommand(values => exportWords(name, wanted(values))), run: (values: Fields) => storeRules(name, rules, wanted(values)),
-  });
+  // An export is replaced as a whole, so each form reads all its rules.
+  const changing = (clients: string, by: (values: Fields) => Fields[]) => {
+    const wanted = (values: Fields): Fields[] => {
+      const all: Fields[] = JSON.parse(values.rules);
+      return clients ? all.flatMap(one => one.clients === clients ? by(values) : [one]) : [...all, ...by(values)];
+    };
+    const read = async (): Promise<Fields> => {
+      const all = await currentRules(name), own = all.find(one => one.clients === clients);
+      if (clients && !own) throw new Error("Somebody has changed or removed this rule meanwhile. Close the dialog to see the new state.");
+      return {...own, rules: JSON.stringify(all)};
+    };
+    return {read, command: asCommand(values => exportWords(name, wanted(values))), run: (values: Fields) => {
+      const [first, ...more] = wanted(values).map(ruleOf);
+      return giveOrder("EXPORT", name, {files: {...first, rules: more}});
+    }};
+  };
+  const conflict = async (values: Fields): Promise<string | undefined> => {
+    const known = (JSON.parse(values.rules) as Fields[]).flatMap(one => listOfWords(one.clients)), twice = listOfWords(values.clients).find(one => known.includes(one));
+    return twice && `A rule for ${twice} exists already.`;
+  };
   const warning = <p class="muted">Without Kerberos, root on every machine in these networks can act as any user, and so reach that user's files.</p>;
-  return <Card title="Export" actions={mayOpen && <Action label="Add rule" title="Export to further networks" fields={fields} {...changing(values => [...rules, values])}>{warning}</Action>}>
+  return <Card title="Export" actions={mayOpen &&
+    <Action form="export.add" label="Add rule" title={`Export ${name} to further networks`} fields={fields} conflict={conflict} {...changing("", values => [values])}>{warning}</Action>}>
     {files.withheld && <Notice tone="warn">The export to {files.withheld.clients.join(", ")} is closed, because {files.withheld.reason}.</Notice>}
     <Table rows={rules} id={one => one.clients} empty="The bucket is closed to NFS." columns={{
       "Networks": one => <Text of={one.clients}/>,
@@ -88,9 +90,11 @@ function Rules(view: FileView): VNode {
         (one.groups && ", groups from the server"),
       "Security": one => (one.security || "any") + (one.tls && " over TLS") + (one.ports && ", also from high ports"),
       "": rule => <div class="row">
-        {mayOpen && <Action label="Edit" title="Edit a rule of the export" fields={withValues(fields, rule)}
-          {...changing(values => rules.map(one => one === rule ? values : one))}>{warning}</Action>}
-        {mayChange && <Action label="Remove" danger title={`End the export to ${rule.clients}?`} {...changing(() => rules.filter(one => one !== rule))}/>}
+        {mayOpen && <Action form="export.edit" label="Edit" title={`Edit the export of ${name} to ${rule.clients}`} fields={fields}
+          {...changing(rule.clients, values => [values])}>{warning}</Action>}
+        {mayChange && <Action form="export.remove" label="Remove" danger title={`End the export of ${name} to ${rule.clients}`} {...changing(rule.clients, () => [])}>
+          <p>Clients in these networks lose their access at once, even to open files, unless another rule admits them.</p>
+        </Action>}
       </div>,
     }}/>
     {rules.length > 1 && <small>The rule with the smallest network that has the client applies.</small>}
@@ -110,16 +114,23 @@ function Mount({bucket: {name, addresses, files}}: FileView): VNode {
 function Uploads(view: FileView): VNode {
   const {name, files: {uploads}} = view.bucket, when = ({like}: Fields): boolean => !like;
   const fields = {
-    owner: {label: "User and group", hint: "1500:1600", value: idsText(uploads?.owner), optional: true, when, help: "If this is empty, the owner stays as it is."},
-    file: {label: "Mode of files", value: modeText(uploads?.file_mode ?? 0o644), when},
-    directory: {label: "Mode of directories", value: modeText(uploads?.directory_mode ?? 0o755), when},
     like: {label: "Take the owner and the mode from the directory", check: true},
+    owner: {label: "User and group", hint: "those of the directory", optional: true, clean: unixIds, when},
+    file: {label: "Mode of files", clean: unixMode, when}, directory: {label: "Mode of directories", clean: unixMode, when},
+  };
+  const read = async (): Promise<Fields> => {
+    const now = (await describe(name)).bucket.files.uploads;
+    return {like: now ? "" : "yes", owner: idsText(now?.owner), file: modeText(now?.file_mode ?? 0o644), directory: modeText(now?.directory_mode ?? 0o755)};
   };
   const command = asCommand(({owner, file, directory, like}) => ["bucket", "uploads", "FILE", name,
     ...like ? ["--uploads-like-directory"] : [...owner ? ["--upload-owner", owner] : [], "--upload-file-mode", file, "--upload-directory-mode", directory]]);
-  const run = async ({owner, file, directory, like}: Fields): Promise<void> => giveOrder("SET_UPLOADS", name,
-    {files: {uploads: like ? {like_directory: true} : {owner: idsOf(owner), file_mode: modeOf(file), directory_mode: modeOf(directory)}}});
-  return <Card title="Uploads" actions={mayOrder("files:PutUploadOwner", view) && <Action label="Set owner" title="The owner of uploads" fields={fields} command={command} run={run}>
+  const run = async ({owner, file, directory, like}: Fields, {before}: {before: Fields}): Promise<void> => {
+    // The cluster keeps an owner that an order leaves out.
+    if (!like && !owner && before.owner) throw new Error("To drop the owner, first take the owner and the mode from the directory.");
+    await giveOrder("SET_UPLOADS", name, {files: {uploads: like ? {like_directory: true} : {owner: idsOf(owner), file_mode: parseInt(file, 8), directory_mode: parseInt(directory, 8)}}});
+  };
+  return <Card title="Uploads" actions={mayOrder("files:PutUploadOwner", view) &&
+    <Action form="uploads.edit" label="Set owner" title={`Set the owner of uploads to ${name}`} fields={fields} read={read} command={command} run={run}>
     <p class="muted">This applies to the files and directories that S3 creates from now on.</p>
   </Action>}>
     <p>{!uploads ? "An upload gets the owner and the mode of its directory." : `Uploads belong to ${idsText(uploads.owner) || "the owner of their directory"}. ` +
@@ -129,11 +140,14 @@ function Uploads(view: FileView): VNode {
 
 function Class(view: FileView): VNode {
   const {name, class_name} = view.bucket, allowed = view.limits?.classes;
-  const suggestions = async (): Promise<string[]> => (await get<{classes: {name: string}[]}>("/v1/classes")).classes.map(one => one.name);
-  const chosen: Field = allowed ? {label: "Class", choices: allowed, value: allowed.includes(class_name) ? class_name : undefined} : {label: "Class", suggestions};
+  const read = async (): Promise<Fields> => ({chosen: allowed ? (await describe(name)).bucket.class_name : standardClass(await protectionOf(name))});
+  const choices = allowed ? {...!class_name && {"": "The cluster's default class"}, ...Object.fromEntries(allowed.map(one => [one, one]))} : classChoices;
   return <Card title="Storage class" actions={mayOrder("files:PutClass", view) && allowed?.length !== 0 &&
-    <Action label="Change class" fields={{chosen}} command={asCommand(values => ["bucket", "class", "FILE", name, values.chosen])}
-      run={values => giveOrder("SET_CLASS", name, {class_name: values.chosen})}><p class="muted">Existing data move in the background.</p></Action>}>
+    <Action form="file_class.edit" label="Change class" title={`Change the class of ${name}`} danger fields={{chosen: {label: "Class", choices}}} read={read}
+      plan={allowed ? undefined : ({chosen}) => classPlan(name, chosen)} command={asCommand(({chosen}) => ["bucket", "class", "FILE", name, chosen])}
+      run={({chosen}) => giveOrder("SET_CLASS", name, {class_name: chosen}).then(() => `The bucket ${name} has the class ${chosen}, and its data move there.`)}>
+      {allowed && <p>Existing data move in the background. Classes differ in how many failures they survive, so ask the operator about the new one.</p>}
+    </Action>}>
     <p>The bucket has {class_name ? <>the class <b>{class_name}</b></> : "the cluster's default class"}.</p>
   </Card>;
 }

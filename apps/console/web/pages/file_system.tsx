@@ -2,11 +2,14 @@
 import type {VNode} from "preact";
 import {may} from "../account";
 import {callJson} from "../aws";
-import {describe, giveOrder, listOfWords, type FileLimits, type FileView} from "../file_orders";
+import {describe, giveOrder, type FileLimits, type FileView} from "../file_orders";
 import {link} from "../format";
 import {useLoaded} from "../hooks";
-import {Action, type Field} from "../parts/action";
+import {listOfWords} from "../inputs";
+import {Action} from "../parts/action";
+import type {Field} from "../parts/field";
 import {Show} from "../parts/widgets";
+import {newBucketField} from "../places";
 import {session} from "../session";
 import {ExportView} from "./file_export";
 import {QuotasView} from "./file_quotas";
@@ -29,13 +32,14 @@ export function CreateFileBucket(): VNode | null {
   const {data: limits} = useLoaded(async () => may("files:ListFileBuckets") ? (await callJson<{account_limits: FileLimits}>("/", {"dunlin-files": ""})).account_limits : null);
   if (limits === undefined || limits?.buckets === 0) return null;
   const fields: Record<string, Field> = {
-    bucket: {label: "Name", help: "Use 3 to 63 lower-case letters, digits, hyphens and dots."},
+    bucket: newBucketField,
     clients: {label: "Networks that may mount it", hint: "empty keeps it closed", optional: true, help: limits ? `They must lie within ${limits.networks.join(", ")}.` : "",
       when: () => may("files:PutExport") && limits?.networks.length !== 0},
     chosen: {label: "Storage class", choices: limits?.classes ?? [], when: () => may("files:PutClass") && limits && limits.classes.length > 1},
   };
-  return <Action label="Create file bucket" fields={fields} run={async ({bucket, clients, chosen}) => {
+  return <Action form="own_file_bucket.create" label="Create file bucket" title="Create a file bucket" fields={fields} conflict="refused by the node" run={async ({bucket, clients, chosen}) => {
     await giveOrder("CREATE", bucket, {class_name: chosen, files: {clients: listOfWords(clients)}});
     if (fileTabs.length > 0) location.hash = link("buckets", {bucket, show: "Export"});
+    return `The file bucket ${bucket} is created.`;
   }}><p class="muted">Clients mount a file bucket through NFS, and S3 shows the same files.</p></Action>;
 }

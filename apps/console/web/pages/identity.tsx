@@ -1,21 +1,45 @@
 // One user, group, role or policy.
 import type {VNode} from "preact";
-import {may} from "../account";
+import {account, may} from "../account";
 import {iam, iamList, text} from "../aws";
 import {link, visible, when} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
 import {createKey, grantBucket, replacePolicy} from "../identities";
-import {Action, Dialog, Form} from "../parts/action";
-import {Card, Lines, Show, State, Table, Text} from "../parts/widgets";
+import {Action} from "../parts/action";
+import type {Field} from "../parts/field";
+import {Card, Lines, Notice, Show, State, Table, Text} from "../parts/widgets";
+import {bucketField} from "../places";
 import {listOf, type Policy} from "../policies";
-import {bucketNames} from "../rules";
+import {session} from "../session";
 import type {Fields} from "../signing";
-import {grantFields, Sentences} from "./bucket_access";
+import {grantFields, grantText, Sentences} from "./bucket_access";
 
 const useMembers = (action: string, values: Fields): Loaded<Element[]> => useLoaded(() => iamList(action, values));
 
+/** Returns what the user of this console loses with the key. */
+function lockOut(id: string, who: Fields): string {
+  const ofOperators = "all operators lose the pages Buckets and Access, and commands such as dunlin env give a key that does not work. To replace it, run dunlin renew keys instead.";
+  if (id === session.signer?.accessKey && session.signer.byNode) return `The nodes have this key in their file credentials. Without it, ${ofOperators}`;
+  const isRoot = !account.tenant && (who.UserName ? who.UserName === "root" : account.arn.endsWith(":root"));
+  return [id === session.signer?.accessKey && "You have signed in with this key, so your session ends.",
+    isRoot && !session.signer?.byNode && `If the nodes have this key in their file credentials, ${ofOperators}`].filter(Boolean).join(" ");
+}
+
+function KeyActions({id, isActive, who}: {id: string, isActive: boolean, who: Fields}): VNode {
+  const danger = lockOut(id, who), label = isActive ? "Deactivate" : "Activate";
+  const fields: Record<string, Field> = danger && isActive ? {knows: {label: "I know that I may not be able to undo this here.", check: "required"}} : {};
+  const loss = isActive && <><p>Programs and links that use this key stop working.</p>{danger && <Notice tone="warn">{danger}</Notice>}</>;
+  return <div class="row">
+    {may("iam:UpdateAccessKey") && <Action form="key.switch" label={label} danger={isActive} title={`${label} the key ${id}`} fields={fields}
+      run={() => iam("UpdateAccessKey", {...who, AccessKeyId: id, Status: isActive ? "Inactive" : "Active"})}>{loss}</Action>}
+    {may("iam:DeleteAccessKey") && <Action form="key.delete" label="Delete" danger title={`Delete the key ${id}`} fields={fields}
+      run={() => iam("DeleteAccessKey", {...who, AccessKeyId: id})}><p>The key cannot be brought back.</p>{loss}</Action>}
+  </div>;
+}
+
 export function Keys({who}: {who: Fields}): VNode {
-  return <Card title="Access keys" actions={may("iam:CreateAccessKey") && <Action label="Create key" run={() => createKey(who)}><p>The secret is shown only once.</p></Action>}>
+  return <Card title="Access keys" actions={may("iam:CreateAccessKey") &&
+    <Action form="key.create" label="Create key" title={`Create a key for ${who.UserName ?? "yourself"}`} run={() => createKey(who)}><p>The secret is shown only once.</p></Action>}>
     <Show of={useMembers("ListAccessKeys", who)}>{keys =>
       <Table rows={keys.map(one => ({id: text(one, "AccessKeyId"), isActive: text(one, "Status") === "Active", made: text(one, "CreateDate"),
         ends: text(one, "Expiration"), policy: decodeURIComponent(text(one, "PolicyDocument"))}))} id={one => one.id} columns={{
@@ -23,94 +47,100 @@ export function Keys({who}: {who: Fields}): VNode {
         "Status": one => <State of={Date.parse(one.ends) < Date.now() ? "expired" : one.isActive ? "active" : "inactive"}/>,
         "Limits": ({ends, policy}) => <>
           {ends ? `until ${when(ends)} ` : !policy && "–"}
-          {policy && <Dialog label="Own policy">{close => <><Lines of={policy}/><div><button onClick={close}>Close</button></div></>}</Dialog>}
+          {policy && <details><summary>Own policy</summary><Lines of={policy}/></details>}
         </>,
         "Created": one => when(one.made),
-        "": ({id, isActive}) => <div class="row">
-          {may("iam:UpdateAccessKey") && <Action label={isActive ? "Deactivate" : "Activate"} title={id}
-            run={() => iam("UpdateAccessKey", {...who, AccessKeyId: id, Status: isActive ? "Inactive" : "Active"})}/>}
-          {may("iam:DeleteAccessKey") && <Action label="Delete" danger title={`Delete the key ${id}?`} run={() => iam("DeleteAccessKey", {...who, AccessKeyId: id})}/>}
-        </div>,
+        "": one => <KeyActions {...one} who={who}/>,
       }}/>}</Show>
   </Card>;
 }
 
-interface PolicyProps {title: string, load: () => Promise<Document | null>, store: false | ((document: string) => Promise<unknown>), remove?: VNode | false}
-
-const usePolicy = (load: PolicyProps["load"]): Loaded<string> =>
-  useLoaded(async () => JSON.stringify(JSON.parse(decodeURIComponent(text(await load(), "Document, PolicyDocument, AssumeRolePolicyDocument"))), null, 2));
-
-const PolicyForm = ({load, store, close}: PolicyProps & {close: () => void}): VNode => <Show of={usePolicy(load)}>{value =>
-  <Form label="Edit" cancel={close} fields={{body: {label: "JSON, as IAM defines it", lines: 18, value}}} run={async ({body}) => store && store(body)}/>}</Show>;
-
-export const EditPolicy = (props: PolicyProps): VNode | false =>
-  props.store && <Dialog label="Edit" title={props.title}>{close => <PolicyForm {...props} close={close}/>}</Dialog>;
-
-const PolicyText = ({inWords, ...props}: PolicyProps & {inWords?: boolean}): VNode => <Card title={<Text of={props.title}/>} actions={<><EditPolicy {...props}/>{props.remove}</>}>
-  <Show of={usePolicy(props.load)}>{shown => !inWords ? <Lines of={shown}/> : <>
-    <Sentences of={listOf((JSON.parse(shown) as Policy).Statement)}/>
-    <details><summary>Document</summary><Lines of={shown}/></details>
-  </>}</Show>
-</Card>;
-
-/** Without the right to list policies, the user can still type an ARN. */
-function Attach({kind, who, close}: {kind: string, who: Fields, close: () => void}): VNode {
-  const known = useLoaded(() => iamList("ListPolicies", {Scope: "All"}).catch(() => []));
-  return <Show of={known}>{all => <Form label="Attach" cancel={close} run={values => iam(`Attach${kind}Policy`, {...who, ...values})} fields={{
-    PolicyArn: all.length === 0 ? {label: "ARN of the policy"}
-      : {label: "Policy", value: "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess", choices: Object.fromEntries(all.map(one => [text(one, "Arn"), text(one, "PolicyName")]))},
-  }}/>}</Show>;
+interface PolicyProps {
+  form: `${"inline" | "managed" | "trust"}_policy.edit`,
+  /** Stands in the title of the dialog. */
+  subject: string,
+  load: () => Promise<Document | null>, store: false | ((document: string) => Promise<unknown>),
 }
 
-function Policies({kind, who}: {kind: string, who: Fields}): VNode {
-  const mayPut = may(`iam:Put${kind}Policy`);
+const documentOf = async (load: PolicyProps["load"]): Promise<string> =>
+  JSON.stringify(JSON.parse(decodeURIComponent(text(await load(), "Document, PolicyDocument, AssumeRolePolicyDocument"))), null, 2);
+
+export const EditPolicy = ({form, subject, load, store}: PolicyProps): VNode | false => store &&
+  <Action form={form} label="Edit" title={`Edit ${subject}`} fields={{body: {label: "JSON, as IAM defines it", lines: 18}}}
+    read={async () => ({body: await documentOf(load)})} run={({body}) => store(body)}/>;
+
+const PolicyText = ({title, inWords, remove, ...props}: PolicyProps & {title: string, inWords?: boolean, remove?: VNode | false}): VNode =>
+  <Card title={<Text of={title}/>} actions={<><EditPolicy {...props}/>{remove}</>}>
+    <Show of={useLoaded(() => documentOf(props.load))}>{shown => !inWords ? <Lines of={shown}/> : <>
+      <Sentences of={listOf((JSON.parse(shown) as Policy).Statement)}/>
+      <details><summary>Document</summary><Lines of={shown}/></details>
+    </>}</Show>
+  </Card>;
+
+const attached: Field = !may("iam:ListPolicies") ? {label: "ARN of the policy"} : {
+  label: "Policy", value: "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess",
+  choices: async () => Object.fromEntries((await iamList("ListPolicies", {Scope: "All"})).map(one => [text(one, "Arn"), text(one, "PolicyName")])),
+};
+
+function InlinePolicy({kind, who, name, PolicyName}: {kind: string, who: Fields, name: string, PolicyName: string}): VNode {
+  const load = (): Promise<Document | null> => iam(`Get${kind}Policy`, {...who, PolicyName}), subject = `the policy ${PolicyName} of ${name}`;
+  return <PolicyText form="inline_policy.edit" inWords title={`Inline policy ${PolicyName}`} subject={subject} load={load}
+    store={may(`iam:Put${kind}Policy`) && (PolicyDocument => iam(`Put${kind}Policy`, {...who, PolicyName, PolicyDocument}))}
+    remove={may(`iam:Delete${kind}Policy`) && <Action form="inline_policy.remove" label="Remove" danger title={`Remove ${subject}`}
+      read={async () => ({body: await documentOf(load)})} run={() => iam(`Delete${kind}Policy`, {...who, PolicyName})}>
+      {({body}) => <Sentences of={listOf((JSON.parse(body) as Policy).Statement)}/>}
+    </Action>}/>;
+}
+
+function Policies({kind, who, name}: {kind: string, who: Fields, name: string}): VNode {
   return <>
     <Card title="Policies" actions={<>
-      {mayPut && <Action label="Grant a bucket" fields={{bucket: {label: "Bucket", suggestions: bucketNames}, ...grantFields}} run={values => grantBucket(kind, who, values)}/>}
-      {may(`iam:Attach${kind}Policy`) && <Dialog label="Attach">{close => <Attach kind={kind} who={who} close={close}/>}</Dialog>}
+      {may(`iam:Put${kind}Policy`) && <Action form="grant.add" label="Grant a bucket" title={`Let ${name} into a bucket`} fields={{bucket: bucketField("Bucket"), ...grantFields()}}
+        run={values => grantBucket(kind, who, values).then(() => `${name} now has this right: ${grantText(values)}.`)}/>}
+      {may(`iam:Attach${kind}Policy`) && <Action form="managed_policy.attach" label="Attach" title={`Attach a policy to ${name}`} fields={{PolicyArn: attached}}
+        run={values => iam(`Attach${kind}Policy`, {...who, ...values})}/>}
     </>}>
       <Show of={useMembers(`ListAttached${kind}Policies`, who)}>{members => <Table rows={members.map(one => text(one, "PolicyArn"))} id={String}
         empty="No managed policy is attached." columns={{
-        "Policy": name => <a href={link("users", {show: "Policies", name})}><Text of={name}/></a>,
-        "": PolicyArn => may(`iam:Detach${kind}Policy`) &&
-          <Action label="Detach" danger title={`Detach ${PolicyArn}?`} run={() => iam(`Detach${kind}Policy`, {...who, PolicyArn})}/>,
+        "Policy": arn => <a href={link("users", {show: "Policies", name: arn})}><Text of={arn}/></a>,
+        "": PolicyArn => may(`iam:Detach${kind}Policy`) && <Action form="managed_policy.detach" label="Detach" danger title={`Detach ${PolicyArn} from ${name}`}
+          run={() => iam(`Detach${kind}Policy`, {...who, PolicyArn})}><p>What the policy allows and denies then no longer applies.</p></Action>,
       }}/>}</Show>
     </Card>
-    <Show of={useMembers(`List${kind}Policies`, who)}>{members => members.map(({textContent: PolicyName}) =>
-      <PolicyText key={PolicyName} inWords title={`Inline policy ${PolicyName}`} load={() => iam(`Get${kind}Policy`, {...who, PolicyName})}
-        store={mayPut && (PolicyDocument => iam(`Put${kind}Policy`, {...who, PolicyName, PolicyDocument}))}
-        remove={may(`iam:Delete${kind}Policy`) &&
-          <Action label="Remove" danger title={`Remove the policy ${PolicyName}?`} run={() => iam(`Delete${kind}Policy`, {...who, PolicyName})}/>}/>)}</Show>
+    <Show of={useMembers(`List${kind}Policies`, who)}>{members => members.map(({textContent}) =>
+      <InlinePolicy key={textContent} kind={kind} who={who} name={name} PolicyName={textContent}/>)}</Show>
   </>;
 }
 
 /** Shows the groups of a user, or the users of a group. */
-function Membership({other, who}: {other: "User" | "Group", who: Fields}): VNode {
+function Membership({other, who, name}: {other: "User" | "Group", who: Fields, name: string}): VNode {
   const field = `${other}Name`, suggestions = async (): Promise<string[]> => (await iamList(`List${other}s`)).map(one => text(one, field));
   return <Card title={`${other}s`} actions={may("iam:AddUserToGroup") &&
-    <Action label="Add" fields={{[field]: {label: other, suggestions}}} run={values => iam("AddUserToGroup", {...who, ...values})}/>}>
+    <Action form="member.add" label="Add" title={other === "User" ? `Add a user to ${name}` : `Add ${name} to a group`} fields={{[field]: {label: other, suggestions}}}
+      run={values => iam("AddUserToGroup", {...who, ...values})}/>}>
     <Show of={useMembers(other === "User" ? "GetGroup" : "ListGroupsForUser", who)}>{members => <Table rows={members.map(one => text(one, field))} id={String} columns={{
-      "Name": name => <a href={link("users", {show: `${other}s`, name})}><Text of={name}/></a>,
-      "": name => may("iam:RemoveUserFromGroup") &&
-        <Action label="Remove" danger title={`Remove ${name} from this list?`} run={() => iam("RemoveUserFromGroup", {...who, [field]: name})}/>,
+      "Name": one => <a href={link("users", {show: `${other}s`, name: one})}><Text of={one}/></a>,
+      "": one => may("iam:RemoveUserFromGroup") && <Action form="member.remove" label="Remove" danger
+        title={other === "User" ? `Remove ${one} from the group ${name}` : `Remove ${name} from the group ${one}`}
+        run={() => iam("RemoveUserFromGroup", {...who, [field]: one})}><p>The group's policies then no longer apply to the user.</p></Action>,
     }}/>}</Show>
   </Card>;
 }
 
-export const managedPolicy = (PolicyArn: string, title: string): PolicyProps => ({
-  title,
+export const managedPolicy = (PolicyArn: string): PolicyProps => ({
+  form: "managed_policy.edit", subject: `the policy ${PolicyArn.split("/").at(-1)}`,
   load: async () => iam("GetPolicyVersion", {PolicyArn, VersionId: text(await iam("GetPolicy", {PolicyArn}), "DefaultVersionId")}),
   store: may("iam:CreatePolicyVersion") && !PolicyArn.startsWith("arn:aws:iam::aws:") && (document => replacePolicy(PolicyArn, document)),
 });
 
 export function Identity({kind, name}: {kind: string, name: string}): VNode {
   const who = {[`${kind}Name`]: name};
-  if (kind === "Policy") return <PolicyText {...managedPolicy(name, "Document")}/>;
+  if (kind === "Policy") return <PolicyText title="Document" {...managedPolicy(name)}/>;
   return <>
     {kind === "User" && <Keys who={who}/>}
-    {kind === "Role" ? <PolicyText title="Who may assume it" load={() => iam("GetRole", who)}
+    {kind === "Role" ? <PolicyText form="trust_policy.edit" title="Who may assume it" subject={`who may assume ${name}`} load={() => iam("GetRole", who)}
       store={may("iam:UpdateAssumeRolePolicy") && (PolicyDocument => iam("UpdateAssumeRolePolicy", {...who, PolicyDocument}))}/>
-      : <Membership other={kind === "User" ? "Group" : "User"} who={who}/>}
-    <Policies kind={kind} who={who}/>
+      : <Membership other={kind === "User" ? "Group" : "User"} who={who} name={name}/>}
+    <Policies kind={kind} who={who} name={name}/>
   </>;
 }

@@ -3,8 +3,9 @@ import type {VNode} from "preact";
 import {get, post} from "../api";
 import {command, link} from "../format";
 import {type Place, useLoaded} from "../hooks";
+import {tenantNames} from "../operator_lists";
 import {Action} from "../parts/action";
-import {Badge, Card, Page, Show, Table} from "../parts/widgets";
+import {Badge, Card, Page, Show, Table, Text} from "../parts/widgets";
 
 interface Key {name: string, account: string, arn: string, enabled: boolean, version: number, rotated_ms: number, vault_key: string}
 interface Report {keys: Key[], next: string, vault: string, encrypt_new_buckets: string, cache_time_ms: number}
@@ -21,7 +22,8 @@ const commandFor = (action: string, name: string, tenant: string): string =>
 
 function Changes({of}: {of: Key}): VNode {
   return <div class="row">{["Rotate", of.enabled ? "Disable" : "Enable"].map(label =>
-    <Action key={label} label={label} danger={label === "Disable"} title={`${label} ${of.name}?`} command={() => commandFor(label.toLowerCase(), of.name, of.account)}
+    <Action key={label} form={label === "Rotate" ? "kms_key.rotate" : "kms_key.switch"} label={label} danger={label === "Disable"}
+      title={`${label} the key ${of.name}${of.account === defaultAccount ? "" : ` of the account ${of.account}`}`} command={() => commandFor(label.toLowerCase(), of.name, of.account)}
       run={() => post("/v1/kms", {action: label.toUpperCase(), key_name: of.name, tenant: of.account})}><p>{effects[label]}</p></Action>)}</div>;
 }
 
@@ -36,14 +38,16 @@ function Store({of}: {of: Report}): VNode {
 
 export function EncryptionKeys({after = ""}: Place): VNode {
   return <Page title="Encryption keys" actions={
-    <Action label="Create key" primary fields={{name: {label: "Name"}, tenant: {label: "Tenant", optional: true, hint: "the default account"}}}
-      command={({name, tenant}) => commandFor("create", name, tenant)} run={({name, tenant}) => post("/v1/kms", {action: "CREATE", key_name: name, tenant})}/>}>
+    <Action form="kms_key.create" label="Create key" title="Create an encryption key" primary conflict="refused by the node"
+      fields={{name: {label: "Name"}, tenant: {label: "Tenant", optional: true, hint: "the default account", suggestions: tenantNames}}}
+      command={({name, tenant}) => commandFor("create", name, tenant)}
+      run={({name, tenant}) => post("/v1/kms", {action: "CREATE", key_name: name, tenant}).then(() => `The key ${name} is created.`)}/>}>
     <Show of={useLoaded(() => get<Report>(`/kms-keys/-/${encodeURIComponent(after)}`), 10_000)}>{report => <>
       <Store of={report}/>
       <Card>
         <Table rows={report.keys} id={one => one.arn} empty="This page has no keys." columns={{
           "Name": one => one.name,
-          "ARN": one => <code>{one.arn}</code>,
+          "ARN": one => <code><Text of={one.arn}/></code>,
           "State": one => <Badge tone={one.enabled ? "ok" : "warn"}>{one.enabled ? "enabled" : "disabled"}</Badge>,
           "Version": one => one.version,
           "Rotated": one => one.rotated_ms ? new Date(one.rotated_ms).toISOString().slice(0, 10) : "–",

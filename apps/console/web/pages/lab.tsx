@@ -3,7 +3,7 @@ import {useState} from "preact/hooks";
 import {askLab, type Cluster} from "../api";
 import {command, reason} from "../format";
 import {reloadAll, useLoaded} from "../hooks";
-import {Form} from "../parts/action";
+import {Form} from "../parts/form";
 import {Badge, Card, Lines, Notice, Page, Show} from "../parts/widgets";
 import {site} from "../session";
 import {Summary} from "./overview";
@@ -56,7 +56,8 @@ export function Lab(): VNode {
       <Summary cluster={cluster} chosen={chosen} choose={node => setChosen(all => all.includes(node) ? all.filter(one => one !== node) : [...all, node])}/>
       <div class="columns">
         <Card title="Shell">
-          <Form label="Run" fields={{line: {label: "A line of Lua", hint: "help()"}}} run={({line}) => askLab(line)}/>{lab.output && <Lines of={lab.output}/>}
+          <Form form="lab.run" label="Run" fields={{line: {label: "A line of Lua", hint: "help()"}}} run={({line}) => askLab(line)}/>
+          {lab.output && <Lines of={lab.output}/>}
         </Card>
         <Card title="Scenario" actions={<button onClick={() => save(lab.script)}>Save as a scenario</button>}>
           <Lines of={lab.script.replaceAll("\nlook()", "")}/><Lines of={command("run", "FILE", fileName, "--seed", site.seed ?? "")}/>

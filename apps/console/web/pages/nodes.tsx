@@ -3,18 +3,16 @@ import {getCluster, type Cluster, type NodeView} from "../api";
 import {bytes, duration, link} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Moves, Order, useLayout} from "../parts/layout";
-import {Card, Meter, Notice, Page, Show, State, Table, Text} from "../parts/widgets";
-
-const orderFor = (label: string, node: string): VNode =>
-  <Order key={label} label={label} title={`${label} ${node}`} order={{action: label.toUpperCase(), node}} words={["node", label.toLowerCase(), "FILE", node]}/>;
+import {Card, Notice, Page, Show, SpaceMeter, State, Table, Text} from "../parts/widgets";
 
 function NodeCard({node, cluster, duty}: {node: NodeView, cluster: Cluster, duty?: string}): VNode {
   const report = cluster.reports.find(one => one.node === node.name), status = report?.body;
-  const own = node.used_bytes === undefined ? [] : [{folder: "The node's folder", class: "", state: "", bytes: node.used_bytes, room: node.free_bytes ?? 0}];
+  const own = node.used_bytes === undefined ? [] : [{folder: "The node's folder", class: "", state: "", bytes: node.used_bytes,
+    room: status?.storage?.room ?? node.free_bytes ?? 0, capacity: status?.storage?.capacity}];
   const disks = status?.disks.length ? status.disks : own;
   return <Card title={<>{node.name} <State of={node.state}/> {duty && duty !== "serving" && <State of={duty}/>}</>} actions={<>
     <a href={link("actors", {node: node.name})}>Actors</a>
-    {duty && [duty === "serving" ? "Drain" : "Resume", "Remove"].map(label => orderFor(label, node.name))}
+    {duty && <><Order of="node" verb={duty === "serving" ? "drain" : "resume"} name={node.name}/><Order of="node" verb="remove" name={node.name}/></>}
   </>}>
     <p class="muted">Rack {cluster.racks[node.name]} · {node.roles.join(", ")}
       {status && node.version && ` · version ${node.version} · up for ${duration(1000 * status.uptime_s)} · certificate until ${node.certificate_ends}`}</p>
@@ -25,7 +23,7 @@ function NodeCard({node, cluster, duty}: {node: NodeView, cluster: Cluster, duty
       "Disk": one => <>{one.folder} <small>{one.class} {one.state}</small></>,
       "Stored": one => bytes(one.bytes),
       "Free": one => bytes(one.room),
-      "": one => <Meter value={one.bytes / (one.bytes + one.room)}/>,
+      "Taken, also by other files": ({room, capacity}) => capacity ? <SpaceMeter of={{room, capacity}}/> : "–",
     }}/></div>}
   </Card>;
 }

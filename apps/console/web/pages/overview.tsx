@@ -6,7 +6,7 @@ import {bytes, count, duration, link, percent, plural, sum, visible} from "../fo
 import type {History} from "../history";
 import {useLoaded} from "../hooks";
 import {Traffic} from "../parts/traffic";
-import {Card, Figure, Meter, Notice, Page, Show, State, toneOf, type Tone} from "../parts/widgets";
+import {Card, Figure, Notice, Page, Show, SpaceMeter, spaceTone, State, takenPart, toneOf, type Space} from "../parts/widgets";
 import {site} from "../session";
 
 const seatsMax = 12, namesMax = 3, roomyNodesMax = 12, troublesMax = 3, dayMs = 86_400_000;
@@ -16,14 +16,13 @@ const verdicts: Record<string, string> = {ok: "The cluster is healthy", degraded
 interface MapProps {cluster: Cluster, chosen?: string[], choose?: (node: string) => void}
 
 const limit = (group: string): string => `limited by ${group.replace(/^the (meta)?data of /, "").replace(/ (?=\d)/, "\u00a0")}`;
-const spaceTone = (part: number): Tone => part >= 0.9 ? "bad" : part >= 0.8 ? "warn" : "accent";
 
-/** Whatever new data cannot use counts as taken. A drained node does not count at all. */
-function spaceOf({view, reports}: Pick<Cluster, "view" | "reports">): {capacity: number, room: number, part: number} | null {
+/** A drained node does not count. */
+function spaceOf({view, reports}: Pick<Cluster, "view" | "reports">): Space & {part: number} | null {
   const unused = new Set(view.nodes.filter(one => one.drained || one.state === "removed").map(one => one.name));
   const all = current(reports).filter(one => !unused.has(one.node)).map(one => one.storage);
   const capacity = sum(all.map(one => one?.capacity ?? 0)), room = sum(all.map(one => one?.room ?? 0));
-  return capacity > 0 ? {capacity, room, part: 1 - Math.min(room / capacity, 1)} : null;
+  return capacity > 0 ? {capacity, room, part: takenPart({capacity, room})} : null;
 }
 
 function NodeTile({node, cluster: {view, reports}, chosen, choose}: MapProps & {node: NodeView}): VNode {
@@ -36,7 +35,7 @@ function NodeTile({node, cluster: {view, reports}, chosen, choose}: MapProps & {
     <div class={report?.error ? "seats old" : "seats"}>
       {seats.length > seatsMax ? `Leads ${led.length} of ${seats.length}` : seats.map(one => <span class={led.includes(one) ? "leads" : ""}>{one.id}</span>)}
     </div>
-    {space && <div class="space"><Meter value={space.part} tone={spaceTone(space.part)}/><small>{percent(space.part)} of {bytes(space.capacity)}</small></div>}
+    {space && <SpaceMeter of={space}/>}
     <small>{report?.error ? report.body ? `Last heard ${duration(report.age_ms)} ago` : "No answer"
       : cut.length > 0 ? `No link to ${cut.length > namesMax ? `${cut.length} nodes` : cut.map(peer => peer.node).join(", ")}` : <span class="roles">{node.roles.join(", ")}</span>}</small>
   </a>;
@@ -92,7 +91,7 @@ export function Summary({cluster, forecast, children, ...choice}: MapProps & {fo
       <Figure name="May still fail" value={isDown ? "–" : plural(health.survives, "node")} tone={health.survives === 0 ? "warn" : undefined}
         note={isDown ? "There is an outage now." : `without an outage, ${limit(health.limited_by)}`}/>
       <Figure name="May still be lost" value={plural(health.survives_losses, "node")} tone={health.survives_losses === 0 ? "bad" : undefined}
-        note={`without data loss${lacking > 0 ? `; ${count(lacking)} copies are missing` : `, ${limit(health.losses_limited_by)}`}`}/>
+        note={`without data loss${lacking > 0 ? `; ${plural(lacking, "copy is", "copies are")} missing` : `, ${limit(health.losses_limited_by)}`}`}/>
       <Figure name="Space taken" value={space ? percent(space.part) : "–"} tone={space && space.part >= 0.8 ? spaceTone(space.part) : undefined}
         note={space ? `${bytes(space.room)} of ${bytes(space.capacity)} are free${ready < nodes.length ? " on the nodes that answer" : ""}` : "No node has told it."}/>
       {forecast}

@@ -35,8 +35,7 @@ export function Partitions(): VNode {
         "State": one => <Badge tone="quiet">{one.resting ? "resting" : "awake"}</Badge>,
         "Replicas": one => <Replicas of={one} cluster={cluster}/>,
         "Range": one => <code><Text of={one.range}/></code>,
-        "": ({id}) => id > 0 && <div class="row">{["Split", "Merge"].map(label => <Order label={label} title={`${label} partition ${id}`}
-          order={{action: label.toUpperCase(), partition: id}} words={["partition", label.toLowerCase(), "FILE", id]}/>)}</div>,
+        "": ({id}) => id > 0 && <div class="row"><Order of="partition" verb="split" name={id}/><Order of="partition" verb="merge" name={id}/></div>,
       }}/></Card>
     </>}</Show>
   </Page>;

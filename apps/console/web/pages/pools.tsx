@@ -1,7 +1,7 @@
 // Spare nodes, and what the cluster has decided about them.
 import type {VNode} from "preact";
 import {get} from "../api";
-import {when} from "../format";
+import {moment} from "../format";
 import {useLoaded} from "../hooks";
 import {Card, Notice, Page, Show, State, Table} from "../parts/widgets";
 
@@ -26,7 +26,7 @@ export function Pools(): VNode {
       {pools.map(pool => <Card title={`Decisions of ${pool.name}`}>
         {pool.open && <Notice tone="warn">{wordsOf(pool.open)}: {pool.open.reason}.</Notice>}
         <Table rows={[...pool.history].reverse()} columns={{
-          "Time": one => when(new Date(one.time_ms).toISOString()),
+          "Time": one => moment(one.time_ms),
           "Decision": wordsOf,
           "Reason": one => one.reason,
         }}/>

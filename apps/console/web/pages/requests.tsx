@@ -1,11 +1,12 @@
 import type {VNode} from "preact";
-import {current, get, getAll} from "../api";
+import {current, get, getAll, getCluster} from "../api";
 import {command, duration, link} from "../format";
 import {reloadAll, useLoaded, type Place} from "../hooks";
+import {Filters} from "../parts/filters";
 import {Badge, Card, Lines, Meter, Page, Show, Silent, Table, Tabs, Text} from "../parts/widgets";
 
 interface Hop {
-  id: string, kind: string, what: string, peer: string, detail: string, instance: number, status: number, error: string, failed: boolean,
+  id: string, kind: string, what: string, peer: string, detail: string, instance: number, status: number, error: string, s3_error?: string, failed: boolean,
   age_us: number, took_us: number,
 }
 
@@ -13,7 +14,9 @@ const shownMax = 100;
 const filters = new Map([["Recent", ""], ["Slow", "/slow"], ["Failed", "/failed"]]);
 
 const Outcome = ({of}: {of: Hop}): VNode =>
-  <Badge tone={!of.failed ? "quiet" : of.status >= 400 && of.status < 500 ? "warn" : "bad"}>{of.status || of.error || (of.failed ? "no answer" : "answered")}</Badge>;
+  <Badge tone={!of.failed ? "quiet" : of.status >= 400 && of.status < 500 ? "warn" : "bad"}>
+    {[of.status, of.s3_error].filter(Boolean).join(" ") || of.error || (of.failed ? "no answer" : "answered")}
+  </Badge>;
 
 function stepName({kind, what, peer, detail, instance}: Hop): string {
   if (kind === "ATTEMPT") return `↳ partition ${instance} at ${peer}`;
@@ -21,10 +24,20 @@ function stepName({kind, what, peer, detail, instance}: Hop): string {
   return kind === "REQUEST" ? what : `${kind.toLowerCase()} ${what} ${detail && `(${detail})`}`;
 }
 
+/** Without a node, it asks all of them. */
+async function findRequest(id: string, node?: string): Promise<{hops: Hop[], silent: string[]}> {
+  const names = node ? [node] : (await getCluster()).view.nodes.filter(one => !["removed", "spare"].includes(one.state)).map(one => one.name);
+  const replies = await Promise.all(names.map(name => get<{hops: Hop[]}>(`/requests/${encodeURIComponent(id)}`, name).catch(() => null)));
+  const hops = replies.find(reply => reply?.hops.some(one => one.kind === "REQUEST"))?.hops ?? [];
+  return {hops, silent: names.filter((_, at) => !replies[at])};
+}
+
 function Waterfall({node, id}: {node?: string, id: string}): VNode {
-  return <Show of={useLoaded(() => get<{hops: Hop[]}>(`/requests/${encodeURIComponent(id)}`, node))}>{({hops}) => {
+  return <Show of={useLoaded(() => findRequest(id, node))}>{({hops, silent}) => {
     const whole = hops.find(one => one.kind === "REQUEST");
-    if (!whole) return <Card><p class="empty">The node no longer remembers this request.</p></Card>;
+    if (!whole) return <Card><p class="empty">
+      No node remembers this request{silent.length > 0 && `, but ${silent.join(", ")} gave no answer`}. The <a href={link("audit", {request: id})}>audit log</a> may have it.
+    </p></Card>;
     return <Card title={<Text of={whole.detail}/>} actions={<small>from {whole.peer}</small>}>
       <Table rows={hops.toSorted((a, b) => b.age_us - a.age_us)} columns={{
         "Step": one => <Text of={stepName(one)}/>,
@@ -58,6 +71,7 @@ function Latest({filter}: {filter: string}): VNode {
 export function Requests({show = "Recent", node, id}: Place): VNode {
   const tabs = Object.fromEntries([...filters.keys()].map(one => [one, link("requests", {show: one})]));
   return <Page title="Requests" actions={<Tabs of={tabs} chosen={id ? "" : show}/>}>
+    <Filters page="requests" place={{id}} fields={{id: {label: "Request id, as in x-amz-request-id"}}}/>
     {id ? <Waterfall node={node} id={id}/> : <Latest filter={filters.get(show) ?? ""}/>}
   </Page>;
 }

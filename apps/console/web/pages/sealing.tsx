@@ -1,7 +1,7 @@
 // The sealing keys that the nodes have loaded, and the secrets that they protect.
 import type {VNode} from "preact";
 import {get} from "../api";
-import {count} from "../format";
+import {count, plural} from "../format";
 import {useLoaded} from "../hooks";
 import {Badge, Card, Notice, Page, Show, Table, Text} from "../parts/widgets";
 
@@ -25,7 +25,7 @@ export function Sealing(): VNode {
           and {count(report.plain_secrets)} {report.plain_secrets === 1 ? "is" : "are"} in plain text. <code>dunlin sealing status</code> counts what still needs an older key.</p>
       </Card>
       {report.lost_secrets > 0 && <>
-        <Notice tone="bad">{count(report.lost_secrets)} access keys do not work, because no node has their sealing key.</Notice>
+        <Notice tone="bad">{plural(report.lost_secrets, "access key does", "access keys do")} not work, because no node has the sealing key.</Notice>
         <Card><Table rows={report.lost_access_keys} empty="" columns={{"Access key": one => <Text of={one}/>}}/></Card>
       </>}
     </>}</Show>

@@ -2,9 +2,9 @@
 import type {VNode} from "preact";
 import {get} from "../api";
 import {callJson} from "../aws";
-import {bytes, count, link, sum} from "../format";
+import {bytes, count, sum} from "../format";
 import {type Place, useLoaded} from "../hooks";
-import {Action} from "../parts/action";
+import {Filters} from "../parts/filters";
 import {Card, Figure, Notice, Page, Show, Table} from "../parts/widgets";
 import {session} from "../session";
 
@@ -54,10 +54,9 @@ const OwnLimits = ({used_bytes = 0, space_bytes, requests_per_second, bytes_per_
 </div>;
 
 export function Usage({tenant = "", from = "", to = ""}: Place): VNode {
-  const day = {optional: true, hint: "YYYY-MM-DD"};
-  const fields = {tenant: {label: "Tenant", value: tenant, optional: true, when: () => session.ticket},
-    from: {label: "First day", value: from, ...day}, to: {label: "Last day", value: to, ...day}};
-  return <Page title="Usage" actions={<Action label="Filter" fields={fields} run={values => Promise.resolve(location.assign(link("usage", values)))}/>}>
+  return <Page title="Usage">
+    <Filters page="usage" place={{tenant, from, to}}
+      fields={{...session.ticket && {tenant: {label: "Tenant"}}, from: {label: "First day", type: "date"}, to: {label: "Last day", type: "date"}}}/>
     <Show of={useLoaded(() => load(tenant, from, to))}>{({lines, csv, missing, crashes = [], ...limits}) => <>
       {!session.ticket && <OwnLimits {...limits}/>}
       {missing.map(one => <Notice tone="bad">The report is incomplete: {one}.</Notice>)}

@@ -4,27 +4,29 @@ import {all, iam, text} from "../aws";
 import {link, when} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {createUser, deleteIdentity} from "../identities";
-import {Action, type Field} from "../parts/action";
+import {Action} from "../parts/action";
+import type {Field} from "../parts/field";
 import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
+import {bucketField} from "../places";
 import {policyText} from "../policies";
-import {bucketNames} from "../rules";
+import type {Fields} from "../signing";
 import {grantFields} from "./bucket_access";
 import {EditPolicy, Identity, Keys, managedPolicy} from "./identity";
 
 /** IAM names its actions and parameters after `kind`. `parts` are deleted with it. */
-interface Kind {plural: string, kind: string, parts: string, more?: Record<string, Field>}
+interface Kind {plural: string, kind: string, form: "user" | "group" | "role" | "managed_policy", parts: string, more?: Record<string, Field>}
 
 const kinds = ([
-  {plural: "Users", kind: "User", parts: "keys, memberships and inline policies", more: {
-    bucket: {label: "Bucket that the user may use", optional: true, hint: "none", suggestions: bucketNames, when: () => may("iam:PutUserPolicy")},
-    level: {...grantFields.level, when: values => values.bucket},
-    folder: {...grantFields.folder, when: values => values.bucket && values.level !== "all"},
+  {plural: "Users", kind: "User", form: "user", parts: "keys, memberships and inline policies", more: {
+    bucket: {...bucketField("Bucket that the user may use"), optional: true, hint: "none", when: () => may("iam:PutUserPolicy")},
+    level: {...grantFields().level, when: values => values.bucket},
+    folder: {...grantFields().folder, when: values => values.bucket && values.level !== "all"},
     key: {label: "Create an access key", help: "Its secret is shown only once.", check: true, value: "yes", when: () => may("iam:CreateAccessKey")},
   }},
-  {plural: "Groups", kind: "Group", parts: "memberships and inline policies"},
-  {plural: "Roles", kind: "Role", parts: "inline policies", more: {AssumeRolePolicyDocument: {
+  {plural: "Groups", kind: "Group", form: "group", parts: "memberships and inline policies"},
+  {plural: "Roles", kind: "Role", form: "role", parts: "inline policies", more: {AssumeRolePolicyDocument: {
     label: "Who may assume it", lines: 12, value: policyText([{Effect: "Allow", Action: "sts:AssumeRole", Principal: {AWS: `arn:aws:iam::${account.account}:root`}}])}}},
-  {plural: "Policies", kind: "Policy", parts: "versions", more: {PolicyDocument: {
+  {plural: "Policies", kind: "Policy", form: "managed_policy", parts: "versions", more: {PolicyDocument: {
     label: "Document", lines: 12, value: policyText([{Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::BUCKET/*"}])}}},
 ] as Kind[]).filter(one => may(`iam:List${one.plural}`));
 const shown = [...kinds.map(one => one.plural), ...account.has_keys ? ["My keys"] : []];
@@ -32,10 +34,12 @@ const shown = [...kinds.map(one => one.plural), ...account.has_keys ? ["My keys"
 /** The label in the menu is empty if the page has nothing for this user. */
 export const accessLabel = kinds.length > 0 ? "Access" : shown[0] ?? "";
 
-function Directory({of: {plural, kind, parts, more}, after}: {of: Kind, after?: string}): VNode {
-  const page = useLoaded(() => iam(`List${plural}`, {...after && {Marker: after}}));
-  return <Card title={plural} actions={may(`iam:Create${kind}`) && <Action label={`Create ${kind.toLowerCase()}`} primary
-    fields={{[`${kind}Name`]: {label: "Name"}, ...more}} run={values => kind === "User" ? createUser(values) : iam(`Create${kind}`, values)}/>}>
+function Directory({of: {plural, kind, form, parts, more}, after}: {of: Kind, after?: string}): VNode {
+  const page = useLoaded(() => iam(`List${plural}`, {...after && {Marker: after}})), noun = kind.toLowerCase();
+  const create = async (values: Fields): Promise<unknown> =>
+    await (kind === "User" ? createUser(values) : iam(`Create${kind}`, values).then(() => undefined)) ?? `The ${noun} ${values[`${kind}Name`]} is created.`;
+  return <Card title={plural} actions={may(`iam:Create${kind}`) && <Action form={`${form}.create`} label={`Create ${noun}`} title={`Create a ${noun}`} primary
+    fields={{[`${kind}Name`]: {label: "Name"}, ...more}} conflict="refused by the node" run={create}/>}>
     <Show of={page}>{xml => <>
       <Table rows={all(xml, `${plural} > member`).map(one => ({name: text(one, `${kind}Name`), arn: text(one, "Arn"), made: text(one, "CreateDate")}))}
         id={one => one.arn} columns={{
@@ -43,10 +47,11 @@ function Directory({of: {plural, kind, parts, more}, after}: {of: Kind, after?: 
           "ARN": one => <code><Text of={one.arn}/></code>,
           "Created": one => when(one.made),
           "": ({name, arn}) => <div class="row">
-            {kind === "Policy" && <EditPolicy {...managedPolicy(arn, name)}/>}
+            {kind === "Policy" && <EditPolicy {...managedPolicy(arn)}/>}
             {may(`iam:Delete${kind}`) && !arn.startsWith("arn:aws:iam::aws:") && !(kind === "User" && name === "root") &&
-              <Action label="Delete" danger title={`Delete ${name}?`} run={() => deleteIdentity(kind, kind === "Policy" ? {PolicyArn: arn} : {[`${kind}Name`]: name})}>
-                <p>This also deletes its {parts}.</p>
+              <Action form={`${form}.delete`} label="Delete" danger title={`Delete the ${noun} ${name}`}
+                run={() => deleteIdentity(kind, kind === "Policy" ? {PolicyArn: arn} : {[`${kind}Name`]: name})}>
+                <p>This also deletes its {parts}, and cannot be undone.</p>
               </Action>}
           </div>,
         }}/>

@@ -2,6 +2,7 @@
 import type {VNode} from "preact";
 import {useState} from "preact/hooks";
 import {reason} from "../format";
+import {announce} from "./results";
 
 const doneMs = 2000;
 
@@ -25,5 +26,5 @@ export function Copy({label = "Copy", title, text}: {label?: string, title?: str
     setDone(true);
     setTimeout(() => setDone(false), doneMs);
   };
-  return <button type="button" class={isDone ? "copied" : ""} title={title} onClick={() => run().catch(failure => alert(reason(failure)))}>{label}</button>;
+  return <button type="button" class={isDone ? "copied" : ""} title={title} onClick={() => run().catch(failure => announce(reason(failure), true))}>{label}</button>;
 }

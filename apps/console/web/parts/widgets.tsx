@@ -1,14 +1,14 @@
 // The parts that pages are made of.
 import type {ComponentChildren, VNode} from "preact";
 import {getCluster, type Report} from "../api";
-import {duration, link, visible} from "../format";
+import {bytes, duration, link, percent, visible} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
 
 export type Tone = "ok" | "warn" | "bad" | "accent" | "other" | "quiet";
 interface Parent {children?: ComponentChildren}
 interface Titled extends Parent {title?: ComponentChildren, actions?: ComponentChildren}
 
-const tones: Record<string, Tone> = {ok: "ok", ready: "ok", serving: "ok", home: "ok", joined: "ok", down: "bad", error: "bad", info: "quiet", removed: "quiet",
+const tones: Record<string, Tone> = {ok: "ok", ready: "ok", serving: "ok", home: "ok", joined: "ok", down: "bad", unreachable: "bad", error: "bad", info: "quiet", removed: "quiet",
   spare: "quiet", active: "ok", deleted: "quiet", inactive: "quiet"};
 export const toneOf = (state: string): Tone => tones[state] ?? "warn";
 
@@ -38,9 +38,17 @@ export function Meter({value, from = 0, marks = [], tone = "accent"}: {value: nu
   </div>;
 }
 
+export interface Space {capacity: number, room: number}
+
+/** Whatever new data cannot use counts as taken. */
+export const takenPart = ({capacity, room}: Space): number => 1 - Math.min(room / capacity, 1);
+export const spaceTone = (part: number): Tone => part >= 0.9 ? "bad" : part >= 0.8 ? "warn" : "accent";
+export const SpaceMeter = ({of}: {of: Space}): VNode =>
+  <div class="space"><Meter value={takenPart(of)} tone={spaceTone(takenPart(of))}/><small>{percent(takenPart(of))} of {bytes(of.capacity)}</small></div>;
+
 interface TableProps<T> {
   rows: T[], columns: Record<string, (row: T) => ComponentChildren>, empty?: string,
-  /** A table with actions needs it, so that an open dialog stays with its row. */
+  /** A table with actions needs it, so that the focus stays with its row. */
   id?: (row: T) => string | number,
   /** Replaces the names of some columns in the heading. */
   headings?: Record<string, ComponentChildren>,
