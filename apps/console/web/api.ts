@@ -35,6 +35,7 @@ async function request<T>(path: string, token: string | undefined, timeoutMs: nu
   }).catch(() => { throw new Error(silence(timeoutMs > readMsMax)); });
   if (answer.status === 401 && token === session.ticket) replaceSession({});
   const reply = await answer.json().catch(() => { throw new Error(silence(timeoutMs > readMsMax)); });
+  if (answer.status >= 502 && reply.error && !site.seed) throw new Error(`${reply.error.replace(/\.$/, "")}. The overview shows whether nodes or leaders are missing.`);
   if (!answer.ok || reply.refusal) throw new Error(reply.error ?? reply.refusal);
   return reply;
 }

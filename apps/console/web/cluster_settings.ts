@@ -51,15 +51,22 @@ export function settingsCommand(wanted: Fields): string {
 
 const unquoted = (value: string): string => value.startsWith('"') ? JSON.parse(value) : value.replace(/^'(.*)'$/, "$1");
 
-/** Returns the parts of a form whose fields are those keys of the table that take text. It sends only what has changed.
- * `otherwise` has the values of keys whose default the node does not tell. */
-export function tableForm(table: string, names: string[], otherwise: Fields = {}): TableForm {
+interface TableOptions {
+  /** The values of keys whose default the node does not tell. */
+  otherwise?: Fields,
+  /** The table needs this key, even if its text is empty. */
+  required?: string,
+}
+
+/** Returns the parts of a form whose fields are those keys of the table that take text. It sends only what has changed. */
+export function tableForm(table: string, names: string[], {otherwise = {}, required}: TableOptions): TableForm {
   const read = async (): Promise<Fields> => {
     const values = (await valuesOf(names.map(name => `${table}.${name}`))).map(unquoted);
     const all = Object.fromEntries(names.map((name, at) => [name, values[at] || (otherwise[name] ?? "")]));
     return {...all, stored: JSON.stringify(all)};
   };
-  const changesIn = (values: Fields): Fields => Object.fromEntries(names.filter(name => values[name] !== JSON.parse(values.stored)[name])
-    .map(name => [`${table}.${name}`, values[name] && JSON.stringify(values[name])]));
+  const changesIn = (values: Fields): Fields => Object.fromEntries(names
+    .filter(name => values[name] !== JSON.parse(values.stored)[name] || (name === required && !values[name]))
+    .map(name => [`${table}.${name}`, values[name] || name === required ? JSON.stringify(values[name]) : ""]));
   return {read, command: values => settingsCommand(changesIn(values)), run: values => changeSettings(changesIn(values))};
 }

@@ -51,6 +51,16 @@ export function origin(text: string): string {
   return `${url.protocol}//${text.includes("*") ? url.host.replace(star, "*") : url.host}${/:\*\/?$/.test(text) ? ":*" : ""}`;
 }
 
+/** Refuses an IPv4 network whose address names one machine in it, because its writer may mean that machine alone. */
+export function networks(text: string): string {
+  for (const one of listOfWords(text)) {
+    const parts = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\/(\d+)$/.exec(one)?.slice(1).map(Number) ?? [], bits = parts.pop() ?? 0;
+    const first = parts.map((part, at) => part - part % 2 ** Math.max(0, Math.min(8, 8 * (at + 1) - bits)));
+    if (first.some((part, at) => part !== parts[at])) throw new Error(`${one} means all of ${first.join(".")}/${bits}. Write that, or the address alone.`);
+  }
+  return listOfWords(text).join(", ");
+}
+
 export function protection(text: string): string {
   if (!/^[1-9]\d?( *\+ *[1-9]\d?)?$/.test(text)) throw new Error("Give a number of copies, such as 3, or the data and parity fragments of a code, such as 4+2.");
   return text.replaceAll(" ", "");

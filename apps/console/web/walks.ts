@@ -68,6 +68,6 @@ export async function carryOut(kind: Kind, bucket: string, prefix: string, more:
 /** Returns an empty text if the order has done everything. */
 export function shortfallOf({state, failure, left, first_left, separated}: Outcome): string {
   if (state !== "DONE") return state === "CANCELLED" ? "It was stopped before its end." : `It has failed: ${failure}.`;
-  const examples = first_left.slice(0, 3).map(one => `${decodedKey(one.key)}: ${one.reason}`).join("; ");
+  const examples = first_left.slice(0, 3).map(one => `${decodedKey(one.key)}: ${one.reason.replace(/\.$/, "")}`).join("; ");
   return [left && `It has left ${plural(left, "key")}. ${examples}.`, separated && `${plural(separated, "hard link")} came back as separate files.`].filter(Boolean).join(" ");
 }

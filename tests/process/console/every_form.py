@@ -2,6 +2,7 @@
 import datetime
 import json
 import pathlib
+import re
 import unittest
 import zlib
 
@@ -383,8 +384,8 @@ class EveryForm(FormChecks, Served):
         former = self.client_of(f"AWS_ACCESS_KEY_ID={made['access_key']} AWS_SECRET_ACCESS_KEY={made['secret_key']}")
         order("FILES", files={"buckets": 2, "snapshots": 4, "root": True})
         self.visit("tenants", lambda name: order("CREATE", name))
-        self.edit("tenant.limits", "zeta", {"weight": "3", "requests": "500", "bandwidth": "", "space": "5 GiB"}, {"bandwidth": "10 MiB", "space": ""},
-                  now("weight", "requests_per_second", "bytes_per_second", "space_bytes"), [4, 500, 10 << 20, 0],
+        self.edit("tenant.limits", "zeta", {"weight": "3", "requests": "500", "bandwidth": "", "space": "5 GiB"},
+                  {"bandwidth": "10 MiB", "space": ""}, now("weight", "requests_per_second", "bytes_per_second", "space_bytes"), [4, 500, 10 << 20, 0],
                   lambda: order("SET", weight=4), row("zeta"))
         self.crowd = None
         self.edit("tenant.file_limits", "zeta", {"buckets": "2", "networks": "", "classes": "", "snapshots": "4", "root": "yes"}, {"buckets": "5"},
@@ -428,7 +429,8 @@ class EveryForm(FormChecks, Served):
         self.visit("kms", lambda name: self.admin("/v1/kms", action="CREATE", key_name=name))
         self.do("kms_key.rotate", "payroll", lambda: key("payroll")["version"], key("payroll")["version"] + 1, row_with("payroll"))
         self.do("kms_key.switch", "payroll", lambda: key("payroll")["enabled"], False, row_with("payroll"))
-        self.add("kms_key.create", "key", {"name": "payroll"}, {"name": "taxes"}, lambda: [key("payroll"), bool(key("taxes"))], [key("payroll"), True])
+        self.add("kms_key.create", "key", {"name": "payroll"}, {"name": "taxes"},
+                 lambda: [key("payroll"), bool(key("taxes"))], [key("payroll"), True])
 
     @covers("class.add protection.open bucket_class.edit scrub.start target.test cache.drop")
     def test_classes_and_upkeep(self):
@@ -462,7 +464,7 @@ class EveryForm(FormChecks, Served):
             self.admin("/v1/settings", set={key: value})
 
         def ceiling():
-            return self.admin("/balance")["settings"]["changes"].split()[-1]
+            return re.search(r"accept.ceiling = (.*)", self.admin("/balance")["settings"]["in_use"])[1]
 
         def balance(value):
             self.admin("/balance", set={"accept.ceiling": value})
@@ -496,6 +498,7 @@ class EveryForm(FormChecks, Served):
         page.see("Last verified\t")
         self.do("backup.run", str(archive), lambda: self.admin("/v1/backups")["state"]["ended_run"], 2)
         self.check_looks("backups")
+        self.assertEqual([page.act("Edit schedule", to=""), self.admin("/v1/backups")["to"]], ["", ""])
 
 
 class FourNodes(FormChecks, Served):
@@ -520,13 +523,13 @@ class FourNodes(FormChecks, Served):
             return next(one["state"] for one in self.admin("/layout")["members"] if one["name"] == "n4") == "serving"
 
         def partitions():
-            return not self.admin("/layout")["handover"] and len(self.admin("/layout")["partitions"])
+            return not self.admin("/layout")["handover"] and len(self.cluster.status()["partitions"])
         self.sign_in()
         self.visit("settings")
         self.do("setting.settle", "audit.requests", lambda: any(one["is_disputed"] for one in self.admin("/v1/settings")["settings"]), False)
         self.visit("partitions")
         self.do("partition.split", "partition 1", partitions, 3)
-        self.do("partition.merge", "partition 1", partitions, 2)
+        self.do("partition.merge", "partition 2", partitions, 2, '//tr[td[1]="2"]')
         self.visit("nodes?node=n4")
         self.do("node.drain", "n4", duty, False)
         self.do("node.resume", "n4", duty, True)

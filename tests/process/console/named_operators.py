@@ -96,6 +96,16 @@ class NamedOperators(Served):
         self.assertEqual(self.ask("POST", "/pass", writer, **LISTING).status, 403)
         self.assertEqual([self.ask(method, "/api/node/n1/layout", writer).status for method in ("GET", "POST")], [200, 403])
 
+    def test_the_console_gives_a_personal_token_no_setting_that_needs_the_admin_token(self):
+        page.driver.get(f"http://127.0.0.1:{self.port}/site")
+        page.run("sessionStorage.clear()")
+        page.driver.get(f"http://127.0.0.1:{self.port}/#backups")
+        page.fill(token=self.operator("add", "dave", "--rights", "change"))
+        page.click("Sign in as operator")
+        self.assertIn("needs the admin token", page.act("Edit schedule", to="/mnt/elsewhere"))
+        self.assertEqual(page.act("Edit schedule", every="6h"), "")
+        self.assertIn("operator:dave", dunlin("settings", self.cluster.file).stdout)
+
     def test_commands_use_a_personal_token(self):
         token = self.operator("add", "carol", "--rights", "change", "--expires", "never", "--label", "laptop")
         with mock.patch.dict(os.environ, DUNLIN_TOKEN=token):

@@ -21,7 +21,8 @@ USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", 
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
                   "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn1",
-                  "damage": "No object or file is known to be lost", "settings": "objects.replica_sets", "backups": "takes no backups"}
+                  "damage": "No object or file is known to be lost", "settings": "target.thumbnails", "backups": "takes no backups",
+                  "sealing": "seals new data"}
 
 
 class Operators(Served):
@@ -192,7 +193,7 @@ class Degraded(Served):
             self.sign_in()
             page.see("The cluster is down")
             for name, words in {**OPERATOR_PAGES, "pools": "the root partition does not answer", "damage": "got no answer",
-                                "settings": "root partition does not answer", "backups": "answer"}.items():
+                                "settings": "root partition does not answer", "sealing": "Sealing keys"}.items():
                 page.go(name)
                 page.see(words)
                 self.check_looks(name)

@@ -1,5 +1,6 @@
 """What dialogs, summaries and errors say, and what actions leave behind. every_form.py has the checks that all forms share."""
 import base64
+import contextlib
 import datetime
 import json
 import re
@@ -34,6 +35,15 @@ class Helpers(Served):
 
     def versioning(self, name, status):
         self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": status})
+
+    @contextlib.contextmanager
+    def case(self, name):
+        """The test goes on after a failure in it."""
+        with self.subTest(name):
+            try:
+                yield
+            finally:
+                page.dismiss()
 
     def dialog_of(self, label, within="", **values):
         page.click(label, within)
@@ -146,7 +156,8 @@ class Actions(Helpers):
         self.s3.put_object(**at, Key="only", Body="new")
         for show, label in ("Objects", "Delete"), ("Versions", "Restore"):
             page.go(place(bucket="suspended", show=show))
-            self.assertIn("Versioning is suspended, so this destroys", self.dialog_of(label))
+            with self.case(label):
+                self.assertIn("Versioning is suspended, so this destroys", self.dialog_of(label))
 
         # A schedule takes one snapshot a minute at most, so the page is told of seven.
         self.file_bucket("often")
@@ -167,25 +178,32 @@ class Actions(Helpers):
             self.s3.put_object(**at, Key=key)
         page.go("users")
         for number, (typed, key) in enumerate([("/pics", "pics/a"), ("pics/*", "pics/a"), ("team/erin ", "team/erin/a")]):
-            client = self.client_of(page.act("Create user", UserName=f"typist{number}", bucket="team", folder=typed))
-            self.assertEqual([client.request("GET", f"/team/{one}").status for one in (key, "other")], [200, 403], typed)
-        self.assertIn("no wildcards", page.act("Create user", UserName="nobody", bucket="team", folder="pic*"))
+            with self.case(typed):
+                client = self.client_of(page.act("Create user", UserName=f"typist{number}", bucket="team", folder=typed))
+                self.assertEqual([client.request("GET", f"/team/{one}").status for one in (key, "other")], [200, 403], typed)
+        with self.case("a pattern"):
+            self.assertIn("no wildcards", page.act("Create user", UserName="nobody", bucket="team", folder="pic*"))
         self.assertIn("There is no bucket taem", page.act("Create user", UserName="nobody", bucket="taem"))
         self.assertRaises(ClientError, self.iam.get_user, UserName="nobody")
 
     def test_origins_prefixes_and_codes_are_corrected_or_refused(self):
         at = self.bucket("site")
         page.go(place(bucket="site", show="Settings"))
-        self.assertIn("is no origin", page.act("Add rule", card("Cross-origin access"), origins="app.example.com"))
-        typed = "https://App.example.com/, https://*.example.com:443, http://localhost:*, *"
-        self.assertEqual(page.act("Add rule", card("Cross-origin access"), origins=typed), "")
-        self.assertEqual(self.s3.get_bucket_cors(**at)["CORSRules"][0]["AllowedOrigins"],
-                         ["https://app.example.com", "https://*.example.com", "http://localhost:*", "*"])
-        self.assertIn("no wildcard", page.act("Add rule", card("Lifecycle"), prefix="logs/*", expire="1"))
-        self.assertEqual(page.act("Add rule", card("Lifecycle"), expire="1.0"), "")
-        page.until("the rule", lambda: re.search(r"delete after 1 day\b", page.text()))
+        with self.case("no scheme"):
+            self.assertIn("is no origin", page.act("Add rule", card("Cross-origin access"), origins="app.example.com"))
+        with self.case("other spellings"):
+            typed = "https://App.example.com/, https://*.example.com:443, http://localhost:*, *"
+            self.assertEqual(page.act("Add rule", card("Cross-origin access"), origins=typed), "")
+            self.assertEqual(self.s3.get_bucket_cors(**at)["CORSRules"][0]["AllowedOrigins"],
+                             ["https://app.example.com", "https://*.example.com", "http://localhost:*", "*"])
+        with self.case("a prefix"):
+            self.assertIn("no wildcard", page.act("Add rule", card("Lifecycle"), prefix="logs/*", expire="1"))
+        with self.case("one day"):
+            self.assertEqual(page.act("Add rule", card("Lifecycle"), expire="1.0"), "")
+            page.until("the rule", lambda: re.search(r"delete after 1 day\b", page.text()))
         page.go("classes")
-        self.assertIn("such as 4+2", page.act("Add class", name="odd", protection="2+1+7"))
+        with self.case("a code"):
+            self.assertIn("such as 4+2", page.act("Add class", name="odd", protection="2+1+7"))
         page.until("the names of buckets", lambda: page.find("datalist [value=site]"))
 
     def test_a_restored_version_keeps_its_encryption_and_class(self):
@@ -231,10 +249,12 @@ class Actions(Helpers):
         self.s3.put_object(Bucket="tree", Key="erin/draft", Body="bad")
         page.go(place(bucket="tree", prefix=".snapshot/monday/erin/"))
         page.see("draft")
-        self.assertNotRegex(page.text(), "Upload|Delete|Create folder")
+        with self.case("the root user"):
+            self.assertNotRegex(page.text(), "Upload|Delete|Create folder")
         page.go(place(bucket="tree", prefix="erin/"))
-        self.assertIn("To undo it, rewind to the snapshot before-rewind", page.act("Rewind", snapshot="monday"))
-        self.assertEqual(self.stored("tree", "erin/draft"), b"good")
+        with self.case("the rewind"):
+            self.assertIn("To undo it, rewind to the snapshot before-rewind", page.act("Rewind", snapshot="monday"))
+            self.assertEqual(self.stored("tree", "erin/draft"), b"good")
         page.go("users")
         erin = self.client_of(page.act("Create user", UserName="erin", bucket="tree", folder="erin"))
         self.sign_in_with(erin.access, erin.secret)
@@ -303,7 +323,8 @@ class Summaries(Helpers):
     def test_caches_and_disks_show_each_node_as_it_is(self):
         self.admin("/cache?node=n3", type="bucket", set={"staleness_max": "7s"})
         page.go("caches")
-        page.until("both bounds", lambda: re.search(r"7 s on n3\s+1 s on n1, n2", page.text()), 10)
+        with self.case("caches"):
+            page.until("both bounds", lambda: re.search(r"7 s on n3\s+1 s on n1, n2", page.text()), 10)
         parts = []
         for where in "overview", "nodes":
             page.go(where)
@@ -330,7 +351,8 @@ class Summaries(Helpers):
         self.s3.put_object(**at, Key="own-key", Body="x", SSECustomerAlgorithm="AES256", SSECustomerKey=base64.b64encode(bytes(24)).decode())
         for key, words in ("missing", "does not exist"), ("disabled", "is disabled"), ("own-key", "SSE-C"):
             page.go(place(bucket="unread", object=key))
-            self.assertIn(words, "".join(one.text for one in page.find("[role=alert]")))
+            with self.case(key):
+                self.assertIn(words, "".join(one.text for one in page.find("[role=alert]")))
         self.sign_in_with(*self.create_user("lister", {"Action": "s3:ListBucket", "Resource": "*"}))
         page.go(place(bucket="unread", object="disabled"))
         page.see("s3:GetObject", 5)
@@ -339,9 +361,12 @@ class Summaries(Helpers):
         self.file_bucket("typed")
         self.s3.put_object(Bucket="typed", Key="work/a")
         page.go("files?bucket=typed&show=Quotas")
-        self.assertIn("with its unit", page.act("Add quota", directory="work", size="1.0"))
+        with self.case("a size"):
+            self.assertIn("with its unit", page.act("Add quota", directory="work", size="1.0"))
         page.click("Export")
-        self.assertIn("below 4294967295", page.act("Add rule", clients="10.0.0.0/8", anonymous="9999999999:1"))
+        with self.case("an id"):
+            self.assertIn("below 4294967295", page.act("Add rule", clients="10.0.0.0/8", anonymous="9999999999:1"))
+        self.assertIn("means all of 10.0.0.0/8", page.act("Add rule", clients="10.1.2.3/8"))
         page.go("balance")
         page.find("summary")[0].click()
         self.assertRegex(page.act("Edit", row_with("accept.against"), value="literl"), "^balance.accept.against 'literl' is not known")
@@ -364,6 +389,8 @@ class Summaries(Helpers):
             page.fill(**values)
             page.click("Search")
             page.see(words)
+        page.go("audit?prefix=/batch/*")
+        page.see("A prefix is plain text")
         self.assertIn("DeleteObjects", dunlin("audit", self.cluster.file, "--operation", "*delete*").stdout)
         self.assertNotIn("DeleteObjects", dunlin("audit", self.cluster.file, "--operation", "DeleteObject").stdout)
 
@@ -371,7 +398,8 @@ class Summaries(Helpers):
         with self.assertRaises(ClientError) as refused:
             self.cluster.s3("n2").get_object(**self.bucket("asked"), Key="absent")
         page.go("requests?show=Failed")
-        page.see("404 NoSuchKey", 5)
+        with self.case("the error"):
+            page.see("404 NoSuchKey", 5)
         page.fill(id=refused.exception.response["ResponseMetadata"]["RequestId"])
         page.click("Search")
         page.until("its steps", lambda: re.search(r"(?s)GET /asked/absent.*GetObject.*404 NoSuchKey.*dunlin explain", page.text()))

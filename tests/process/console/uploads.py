@@ -85,7 +85,7 @@ class Uploads(FormChecks, Served):
         page.see("Uploaded 1 of 1", 5)
 
         self.files("album", 2)
-        page.run("addEventListener('click', event => { if (event.target.type === 'file') { window.picker = event.target; event.preventDefault(); } })")
+        page.run("onclick = event => { if (event.target.type === 'file') { window.picker = event.target; event.preventDefault(); } }")
         page.find("[type=search]")[0].send_keys("")
         page.until("the button", lambda: ActionChains(page.driver).send_keys(Keys.TAB).perform() or
                    page.driver.switch_to.active_element.text == "Upload a folder", 5)

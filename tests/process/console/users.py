@@ -1,6 +1,8 @@
 """Q16: these tests drive the pages for buckets and access."""
 import json
+import os
 import re
+import signal
 
 from selenium.webdriver import ActionChains, Keys
 from tests.process.console.fixtures import Served, add_addresses, page, place, scratch
@@ -201,6 +203,6 @@ class Regions(FormChecks, Served):
         self.sign_in()
         page.go("regions")
         page.see("joined")
-        self.world.west.kill("n1")
+        self.addCleanup(os.kill, self.world.west.signal("n1", signal.SIGSTOP), signal.SIGCONT)
         page.see("unreachable", 20)
         self.check_looks("regions-degraded")

@@ -97,13 +97,14 @@ function Nodes({of}: {of: Loaded<Spools | undefined>}): VNode {
 
 export function Audit(place: Place): VNode {
   const spools = useLoaded(async () => session.ticket ? get<Spools>("/v1/audit") : undefined, 5000);
+  const hint = /^\/|\*/.test(place.prefix ?? "") ? " A prefix is plain text, so leave out wildcards and a first slash." : "";
   return <Page title="Audit log">
     <Filters page="audit" place={place} fields={filters}/>
     <Coverage of={spools.data}/>
     <Show of={useLoaded(() => find(place))}>{({records, cursor, more, complete}) => <>
       {!complete && <Notice tone="warn">Some records are missing, because a node does not answer or its files are damaged.</Notice>}
       <Card title="Records" actions={more && <a href={link("audit", {...place as Record<string, string>, cursor})}>Older</a>}>
-        <Table rows={records} id={one => one.id} empty={more ? "No recent record matches." : "No record matches."} columns={{
+        <Table rows={records} id={one => one.id} empty={(more ? "No recent record matches." : "No record matches.") + hint} columns={{
           Time: one => when(one.time),
           Caller: one => <><Text of={callerOf(one)}/><br/><small><Text of={one.source ?? ""}/></small></>,
           Operation: one => <details><summary>{visible(`${one.service}: ${one.operation}`)}</summary><Lines of={JSON.stringify(one, null, 2)}/></details>,

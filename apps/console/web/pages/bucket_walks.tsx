@@ -43,7 +43,7 @@ function Empty({bucket, folder}: InFolder): VNode {
     const [objects, size, versions, oldSize, markers] = amounts.map(name => sum(rows.map(one => one[name])));
     return {shown: <Notice tone="warn">
       This destroys {isWhole ? "" : "more than "}{plural(objects, "object")}, {plural(versions, "old version")} and {plural(markers, "delete marker")} with {bytes(size + oldSize)} in
-      {" "}<Text of={`${bucket}/${prefix}`}/>. No rewind by versions brings them back.
+      {" "}<Text of={`${bucket}/${prefix}`}/>. No rewind by versions brings them back. Only what is locked, or closed to you, stays.
     </Notice>};
   };
   return <Action form="bucket.empty" label="Empty" title={`Empty ${bucket} or one of its folders`} danger stoppable plan={plan}

@@ -20,8 +20,8 @@ function Flow({reports}: {reports: Report<Coherence>[]}): VNode {
   if (queues.length === 0) return <p class="empty">No queue answers, so the caches ask the leaders.</p>;
   const columns = Object.entries({
     Leaders: leaders.map(one => `${one.node} · ${count(one.announcer?.announced_total ?? 0)} announced`),
-    Queues: queues.map(one => `${one.node} · ${count(one.queue?.figures.batches_total ?? 0)} batches`),
-    Caches: caches.map(one => `${one.node} · ${count(total(one.caches, "updates_total"))} updates`),
+    Queues: queues.map(one => `${one.node} · ${plural(one.queue?.figures.batches_total ?? 0, "batch", "batches")}`),
+    Caches: caches.map(one => `${one.node} · ${plural(total(one.caches, "updates_total"), "update")}`),
   });
   const rows = Math.max(...columns.map(([, boxes]) => boxes.length));
   const y = (column: number, row: number): number => 44 + 44 * (row + (rows - columns[column][1].length) / 2);
@@ -70,7 +70,7 @@ function Types({reports}: {reports: Report<Coherence>[]}): VNode {
     "Bound": one => <Bounds of={one.all}/>,
     "": ({type, all}) => <div class="row">
       <Action form="cache.edit" label="Set" title={`Set the ${type} caches of all nodes`}
-        {...tableForm(`cache.${type}`, ["mode", "staleness_max"], {mode: all.some(one => one.mode === "bounded") ? "bounded" : "validated"})}
+        {...tableForm(`cache.${type}`, ["mode", "staleness_max"], {otherwise: {mode: all.some(one => one.mode === "bounded") ? "bounded" : "validated"}})}
         fields={{mode: {label: "Mode", choices: ["bounded", "validated"]}, staleness_max: {label: "Bound", hint: "1s"}}}>
         <p>A bounded cache may answer with what was current so long ago. A validated one is never stale.</p>
       </Action>

@@ -2,7 +2,7 @@
 import type {VNode} from "preact";
 import {asCommand, describe, giveOrder, mayOrder, rulesOf, type Export, type ExportRule, type FileLimits, type FileView, type Ids} from "../file_orders";
 import {plural} from "../format";
-import {listOfWords, unixIds, unixMode} from "../inputs";
+import {listOfWords, networks, unixIds, unixMode} from "../inputs";
 import {Action} from "../parts/action";
 import {classChoices, classPlan, protectionOf, standardClass} from "../parts/class_change";
 import {Copy} from "../parts/copy";
@@ -40,13 +40,13 @@ const optionsOf = ({access, users, anonymous, groups, security, tls, ports}: Fie
 ];
 
 function exportWords(bucket: string, [first, ...more]: Fields[]): string[] {
-  const networks = (rule: Fields): string => listOfWords(rule.clients).join(",");
-  return ["bucket", "export", "FILE", bucket, ...first ? ["--clients", networks(first), ...optionsOf(first)] : ["--closed"],
-    ...more.flatMap(rule => ["--rule", [networks(rule), ...optionsOf(rule)].join(" ")])];
+  const listed = (rule: Fields): string => listOfWords(rule.clients).join(",");
+  return ["bucket", "export", "FILE", bucket, ...first ? ["--clients", listed(first), ...optionsOf(first)] : ["--closed"],
+    ...more.flatMap(rule => ["--rule", [listed(rule), ...optionsOf(rule)].join(" ")])];
 }
 
 const ruleFields = (limits?: FileLimits): Record<string, Field> => ({
-  clients: {label: "Networks", hint: "10.0.0.0/24", help: limits && `They must lie within ${limits.networks.join(", ")}.`},
+  clients: {label: "Networks", hint: "10.0.0.0/24", clean: networks, help: limits && `They must lie within ${limits.networks.join(", ")}.`},
   access: {label: "Access", choices: {write: "Read and write", read: "Read only"}},
   users: {label: "Users", choices: {root: "Root acts as the anonymous user", all: "Everybody acts as the anonymous user", ...limits?.root !== false && {none: "Root acts as root"}}},
   anonymous: {label: "Anonymous user and group", hint: "65534:65534", optional: true, clean: unixIds, when: ({users}) => users !== "none"},

@@ -5,7 +5,7 @@ import {callJson} from "../aws";
 import {describe, giveOrder, type FileLimits, type FileView} from "../file_orders";
 import {link} from "../format";
 import {useLoaded} from "../hooks";
-import {listOfWords} from "../inputs";
+import {listOfWords, networks} from "../inputs";
 import {Action} from "../parts/action";
 import type {Field} from "../parts/field";
 import {Show} from "../parts/widgets";
@@ -33,7 +33,8 @@ export function CreateFileBucket(): VNode | null {
   if (limits === undefined || limits?.buckets === 0) return null;
   const fields: Record<string, Field> = {
     bucket: newBucketField,
-    clients: {label: "Networks that may mount it", hint: "empty keeps it closed", optional: true, help: limits ? `They must lie within ${limits.networks.join(", ")}.` : "",
+    clients: {label: "Networks that may mount it", hint: "empty keeps it closed", optional: true, clean: networks,
+      help: limits ? `They must lie within ${limits.networks.join(", ")}.` : "",
       when: () => may("files:PutExport") && limits?.networks.length !== 0},
     chosen: {label: "Storage class", choices: limits?.classes ?? [], when: () => may("files:PutClass") && limits && limits.classes.length > 1},
   };

@@ -3,7 +3,7 @@ import {get, post} from "../api";
 import {describe, rulesOf, type ExportRule, type FileBucket} from "../file_orders";
 import {command, link} from "../format";
 import {useLoaded, type Place} from "../hooks";
-import {listOfWords} from "../inputs";
+import {listOfWords, networks} from "../inputs";
 import {kmsKeyNames} from "../operator_lists";
 import {Action} from "../parts/action";
 import {Badge, Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
@@ -40,7 +40,7 @@ const securityOf = (rules: ExportRule[]): string => (rules.some(one => one.secur
 const ifOpen = (show: (rules: ExportRule[]) => VNode | string) => ({files}: FileBucket) => files.clients.length > 0 ? show(rulesOf(files)) : "–";
 
 function Service({after}: {after: string}): VNode {
-  const fields = {bucket: newBucketField, clients: {label: "Networks that may mount it", hint: "10.0.0.0/24"}};
+  const fields = {bucket: newBucketField, clients: {label: "Networks that may mount it", hint: "10.0.0.0/24", clean: networks}};
   return <Page title="File service">
     <Card title="Exports" actions={<Action form="file_bucket.create" label="Create file bucket" title="Create a file bucket" fields={fields} conflict="refused by the node"
       command={({bucket, clients}) => command("bucket", "create", "FILE", bucket, "--files", "--clients", listOfWords(clients).join(","))}

@@ -3,14 +3,14 @@ import {getCluster, type Cluster, type NodeView} from "../api";
 import {bytes, duration, link} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Moves, Order, useLayout} from "../parts/layout";
-import {Card, Notice, Page, Show, SpaceMeter, State, Table, Text} from "../parts/widgets";
+import {Card, NodeState, Notice, Page, Show, SpaceMeter, State, Table, Text} from "../parts/widgets";
 
 function NodeCard({node, cluster, duty}: {node: NodeView, cluster: Cluster, duty?: string}): VNode {
   const report = cluster.reports.find(one => one.node === node.name), status = report?.body;
   const own = node.used_bytes === undefined ? [] : [{folder: "The node's folder", class: "", state: "", bytes: node.used_bytes,
     room: status?.storage?.room ?? node.free_bytes ?? 0, capacity: status?.storage?.capacity}];
   const disks = status?.disks.length ? status.disks : own;
-  return <Card title={<>{node.name} <State of={node.state}/> {duty && duty !== "serving" && <State of={duty}/>}</>} actions={<>
+  return <Card title={<>{node.name} <NodeState of={node}/> {duty && duty !== "serving" && <State of={duty}/>}</>} actions={<>
     <a href={link("actors", {node: node.name})}>Actors</a>
     {duty && <><Order of="node" verb={duty === "serving" ? "drain" : "resume"} name={node.name}/><Order of="node" verb="remove" name={node.name}/></>}
   </>}>

@@ -27,7 +27,7 @@ const versionIn = (headers: Fields): Fields => headers["x-amz-version-id"] ? {ve
 export const Download = ({bucket, name, query}: Named & {query?: Fields}): VNode => {
   // The new tab would show a refusal as bare XML.
   const run = async (): Promise<unknown> => {
-    await call("GET", pathOf(bucket, name), {query, headers: {range: "bytes=0-0"}}).catch(unless(416));
+    await readObject("GET", pathOf(bucket, name), {query, headers: {range: "bytes=0-0"}}).catch(unless(416));
     return open(await presign(bucket, name, 300, false, query), "_blank", "noopener");
   };
   return <button onClick={() => run().catch(failure => announce(reason(failure), true))}>Download</button>;
@@ -100,7 +100,7 @@ export function ObjectDetails({bucket, name, rights}: Named & {rights: BucketRig
   return <Show of={useLoaded(() => readObject("HEAD", path))}>{({headers}) => {
     const size = Number(headers["content-length"]), type = headers["content-type"] ?? "";
     const rows = [["Size", bytes(size)], ["Modified", when(headers["last-modified"])], ["Type", type], ["ETag", headers.etag],
-      ...Object.entries(headers).filter(([header]) => /^x-amz-(meta|object-lock|server-side|storage-class|version)/.test(header))];
+      ...Object.entries(headers).filter(([header]) => /^x-amz-(meta|object-lock|replication|server-side|storage-class|version)/.test(header))];
     return <>
       <div class="columns">
         <Card title="Properties" actions={<>

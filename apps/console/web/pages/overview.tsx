@@ -6,7 +6,7 @@ import {bytes, count, duration, link, percent, plural, sum, visible} from "../fo
 import type {History} from "../history";
 import {useLoaded} from "../hooks";
 import {Traffic} from "../parts/traffic";
-import {Card, Figure, Notice, Page, Show, SpaceMeter, spaceTone, State, takenPart, toneOf, type Space} from "../parts/widgets";
+import {Card, Figure, NodeState, Notice, Page, Show, SpaceMeter, spaceTone, takenPart, toneOf, type Space} from "../parts/widgets";
 import {site} from "../session";
 
 const seatsMax = 12, namesMax = 3, roomyNodesMax = 12, troublesMax = 3, dayMs = 86_400_000;
@@ -31,7 +31,7 @@ function NodeTile({node, cluster: {view, reports}, chosen, choose}: MapProps & {
   const cut = report?.body?.peers.filter(peer => !peer.connected && view.nodes.some(one => one.name === peer.node && one.state === "ready")) ?? [];
   return <a class={`node ${toneOf(node.state)}`} href={link("nodes", {node: node.name})} aria-current={chosen?.includes(node.name)}
     onClick={choose && (event => { event.preventDefault(); choose(node.name); })}>
-    <header><b>{node.name}</b><State of={node.state === "ready" && node.troubles.length > 0 ? "in trouble" : node.state}/></header>
+    <header><b>{node.name}</b><NodeState of={node}/></header>
     <div class={report?.error ? "seats old" : "seats"}>
       {seats.length > seatsMax ? `Leads ${led.length} of ${seats.length}` : seats.map(one => <span class={led.includes(one) ? "leads" : ""}>{one.id}</span>)}
     </div>

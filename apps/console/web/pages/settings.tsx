@@ -30,7 +30,10 @@ function Changes({of: {key, origin, is_disputed}, known}: {of: Setting, known: K
     <Action form="setting.edit" label="Edit" title={`Change ${key} on all nodes`} fields={{value: valueField(about?.values ? `It takes ${about.values}.` : undefined)}} {...setting}/>
     {origin && <Action form="setting.reset" label="Reset" danger title={`Reset ${key} on all nodes`} read={read} command={() => settingsCommand({[key]: ""})}
       run={() => changeSettings({[key]: ""})}>
-      {({value}) => <p><Text of={`Its value ${value} is lost. ${about?.default ? `The default is ${about.default}.` : "It is then unset."}`}/></p>}
+      {({value}) => <>
+        <p><Text of={`Its value ${value} is lost. ${about?.default ? `The default is ${about.default}.` : "It is then unset."}`}/></p>
+        {key === "backup.to" && <Notice tone="warn">The cluster then takes no more backups by itself.</Notice>}
+      </>}
     </Action>}
   </div>;
 }
@@ -42,7 +45,8 @@ async function conflictOf({key}: Fields): Promise<string | undefined> {
 
 export function Settings(): VNode {
   const [search, setSearch] = useState(""), [showsDefaults, setShowsDefaults] = useState(false), known = useOnce(knownKeys).data ?? {};
-  const fields = {key: {label: "Key", hint: "audit.requests", suggestions: async () => Object.keys(await knownKeys())}, value: valueField()};
+  const fields = {key: {label: "Key", hint: "audit.requests", suggestions: async () => Object.keys(await knownKeys())},
+    value: valueField('It is TOML, or else counts as text. Give a table of a list whole, such as target.NAME with {url = "…", secret_file = "…"}.')};
   return <Page title="Cluster settings" actions={<Action form="setting.add" label="Add setting" title="Add a setting on all nodes" primary fields={fields} conflict={conflictOf}
     command={({key, value}) => key && value && settingsCommand({[key]: value})} run={({key, value}) => changeSettings({[key]: value})}/>}>
     <Show of={useLoaded(readSettings, 10_000)}>{report => {

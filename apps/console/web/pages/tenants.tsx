@@ -5,7 +5,7 @@ import type {FileLimits} from "../file_orders";
 import {bytes, command, count, link} from "../format";
 import {type Place, useLoaded} from "../hooks";
 import {shownKey} from "../identities";
-import {bytesIn, exactSize, listOfWords} from "../inputs";
+import {bytesIn, exactSize, listOfWords, networks as networkList} from "../inputs";
 import {Action} from "../parts/action";
 import {allClasses} from "../parts/class_change";
 import {countField, sizeField, type Field} from "../parts/field";
@@ -44,7 +44,7 @@ function Limits({of}: {of: Tenant}): VNode {
 const classNames = async (): Promise<string[]> => (await allClasses()).map(one => one.name);
 const fileFields: Record<string, Field> = {
   buckets: {label: "File buckets that it may have", least: 0, help: "With 0, the account can change nothing itself."},
-  networks: {label: "Networks within which it may export", hint: "10.1.0.0/16", optional: true},
+  networks: {label: "Networks within which it may export", hint: "10.1.0.0/16", optional: true, clean: networkList},
   classes: {label: "Classes that it may choose", optional: true, suggestions: classNames, help: "Its new buckets get the first by default."},
   snapshots: {label: "Snapshots of each bucket", least: 0},
   root: {label: "Clients and uploads may get the user 0", check: true},

@@ -14,9 +14,11 @@ export type ActionProps = FormProps & {title: string, primary?: boolean};
 
 let openDialog: (props: ActionProps) => void;
 
-// The second click would hit whatever the first one has brought up. The lab's buttons are meant to be repeated.
+// The second click of a double click would hit whatever a button has brought up. The lab's buttons are meant to be repeated.
+let beganOnButton = false;
 addEventListener("click", event => {
-  if (event.detail < 2 || !(event.target as Element).closest("button:not(.toolbar *)")) return;
+  if (event.detail === 1) beganOnButton = !!(event.target as Element).closest("button:not(.toolbar *)");
+  if (event.detail < 2 || !beganOnButton) return;
   event.preventDefault();
   event.stopPropagation();
 }, {capture: true});
@@ -32,6 +34,7 @@ function Dialog({props, closed}: {props: ActionProps, closed: () => void}): VNod
     cancel: close,
     hold: value => { isHeld.current = value; },
     finish: result => {
+      isHeld.current = result instanceof Kept && !!result.text;
       if (result instanceof Kept) return setKept(result);
       close();
       if (!(navigations as readonly string[]).includes(props.form)) announce(typeof result === "string" ? result : `Done: ${props.title}.`);

@@ -68,7 +68,7 @@ function OpenForm({props, host, before, fields}: Opened & {props: FormProps, hos
     ({...Object.fromEntries(Object.entries(fields).map(([name, one]) => [name, one.value ?? choicesOf(one)[0]?.[0] ?? ""])), ...before}));
   const [entered, setEntered] = useState(initial), [state, setState] = useState<State>({});
   const stop = useRef<AbortController | null>(null), element = useRef<HTMLFormElement>(null);
-  const shown = Object.entries(fields).filter(([, one]) => !one.when || one.when(entered));
+  const shown = Object.entries(fields).filter(([, one]) => !one.when || one.when(entered)), isEdit = (edits as readonly string[]).includes(props.form);
 
   /** A field that the user has hidden becomes empty. One that was hidden from the start keeps what was read. */
   const valuesOf = (failed: (of: Field) => (failure: unknown) => void): Fields => {
@@ -86,7 +86,7 @@ function OpenForm({props, host, before, fields}: Opened & {props: FormProps, hos
 
   const proceed = async (signal: AbortSignal): Promise<State> => {
     const values = valuesOf(about), changed = shown.filter(([name]) => values[name] !== initial[name]);
-    if ((edits as readonly string[]).includes(props.form) && changed.length === 0) {
+    if (isEdit && changed.length === 0) {
       host?.finish("Nothing was changed.");
       return {};
     }
@@ -143,7 +143,7 @@ function OpenForm({props, host, before, fields}: Opened & {props: FormProps, hos
       {isRunning && props.stoppable ? <button type="button" onClick={() => stop.current?.abort()}>Stop</button>
         : host && <button type="button" disabled={isRunning} onClick={host.cancel}>Cancel</button>}
       <button type="submit" class={props.danger && !needsPlan ? "filled bad" : "filled accent"} aria-disabled={!!state.step || plan?.isEmpty}>
-        {needsPlan ? "Show plan" : props.label}
+        {needsPlan ? "Show plan" : isEdit ? "Save" : props.label}
       </button>
     </div>
   </form>;

@@ -5,7 +5,8 @@ import {countField, sizeField, type Field} from "./field";
 
 type Limit = number | string | null | undefined;
 
-export const quotaFields = (objects: string): Record<string, Field> => ({size: sizeField("Size"), objects: countField(objects)});
+export const quotaFields = (objects: string): Record<string, Field> =>
+  ({size: sizeField("Size"), objects: {...countField(objects), help: "A limit of 0 refuses all writes. An empty field sets none."}});
 
 export const quotaValues = (size: Limit, objects: Limit): Fields =>
   ({size: size === null || size === undefined ? "" : exactSize(Number(size)), objects: String(objects ?? "")});

@@ -1,6 +1,6 @@
 // The parts that pages are made of.
 import type {ComponentChildren, VNode} from "preact";
-import {getCluster, type Report} from "../api";
+import {getCluster, type NodeView, type Report} from "../api";
 import {bytes, duration, link, percent, visible} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
 
@@ -14,6 +14,7 @@ export const toneOf = (state: string): Tone => tones[state] ?? "warn";
 
 export const Badge = ({tone, children}: Parent & {tone: Tone}): VNode => <span class={`badge ${tone}`}>{children}</span>;
 export const State = ({of}: {of: string}): VNode => <Badge tone={toneOf(of)}>{of}</Badge>;
+export const NodeState = ({of}: {of: NodeView}): VNode => <State of={of.state === "ready" && of.troubles.length > 0 ? "in trouble" : of.state}/>;
 export const Notice = ({tone, children}: Parent & {tone: Tone}): VNode => <p class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>{children}</p>;
 /** Shows text that a user has chosen. */
 export const Text = ({of}: {of: string}): VNode => <bdi class="text">{visible(of)}</bdi>;
