@@ -385,7 +385,8 @@ class EveryForm(FormChecks, Served):
         order("FILES", files={"buckets": 2, "snapshots": 4, "root": True})
         self.visit("tenants", lambda name: order("CREATE", name))
         self.edit("tenant.limits", "zeta", {"weight": "3", "requests": "500", "bandwidth": "", "space": "5 GiB"},
-                  {"bandwidth": "10 MiB", "space": ""}, now("weight", "requests_per_second", "bytes_per_second", "space_bytes"), [4, 500, 10 << 20, 0],
+                  {"bandwidth": "10 MiB", "space": ""},
+                  now("weight", "requests_per_second", "bytes_per_second", "space_bytes"), [4, 500, 10 << 20, 0],
                   lambda: order("SET", weight=4), row("zeta"))
         self.crowd = None
         self.edit("tenant.file_limits", "zeta", {"buckets": "2", "networks": "", "classes": "", "snapshots": "4", "root": "yes"}, {"buckets": "5"},
