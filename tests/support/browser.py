@@ -58,7 +58,7 @@ class Browser:
 
     def until(self, what, look, seconds=30):
         try:
-            return wait_for(what, seconds, look, every=0.02)
+            return wait_for(what, seconds, look, every=0.05)
         except AssertionError as late:
             raise AssertionError(f"{late}; the page says:\n{self.text()[:2000]}") from None
 
@@ -70,8 +70,9 @@ class Browser:
         self.settle()
 
     def settle(self):
-        self.until("the page loads", lambda: self.driver.execute_async_script(
-            "requestAnimationFrame(() => arguments[0](!document.querySelector('[aria-busy]')))"))
+        self.until("the page loads", lambda: self.driver.execute_async_script("""const [done] = arguments, began = Date.now();
+            const look = () => !document.querySelector('[aria-busy]') ? done(true) : Date.now() - began > 1000 ? done(false) : setTimeout(look, 10);
+            requestAnimationFrame(look)"""))
 
     def click(self, label, within=""):
         """`within` is the XPath of a part of the page."""

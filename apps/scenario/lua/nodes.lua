@@ -20,6 +20,7 @@ D.verb("coherence(NODE)", "Returns the state of the node's caches and queue.", r
 D.verb("balance(NODE)", "Returns how the node places and accepts connections.", report_at "/balance")
 D.verb("known_nodes(NODE)", "Returns the topology that the node works with.", report_at "/nodes")
 D.verb("lost_updates(NODE)", "Returns how many cache updates the node has dropped on purpose.", report_at "/faults")
+D.verb("setting_keys(NODE)", "Returns the .values and the .default of each key of the cluster's settings.", report_at "/setting-keys")
 D.verb("traffic(NODE)", "Returns how many .s3 and .nfs requests the node has served, and its .errors.", report_at "/traffic")
 D.verb("traffic_history(NODE)", "Returns the node's traffic of the last hour. A simulated node begins to record at the first call.",
   report_at "/v1/history")

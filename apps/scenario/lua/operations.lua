@@ -210,6 +210,10 @@ local function home_known_to(region)
 end
 D.verb("home_region([REGION])", "Returns the home region, as that region knows it.", home_known_to)
 
+D.verb("reaches(REGION, OTHER)", "Calls OTHER from the region, and returns whether it answers.", function(region, other)
+  return D.view(region, "/region-probe/" .. D.region(D.check(other, "string", "a region")), "RegionReport").refusal == ""
+end)
+
 D.verb("promote(REGION [, LOST])", "Makes the region the home. LOST names a home that is gone.", function(region, lost)
   region = D.region(D.check(region, "string", "a region"))
   local report = region_order(region, {action = "promote", region = lost and D.region(lost)})

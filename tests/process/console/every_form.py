@@ -532,6 +532,7 @@ class FourNodes(FormChecks, Served):
         self.do("partition.split", "partition 1", partitions, 3)
         self.do("partition.merge", "partition 2", partitions, 2, '//tr[td[1]="2"]')
         self.visit("nodes?node=n4")
-        self.do("node.drain", "n4", duty, False)
-        self.do("node.resume", "n4", duty, True)
-        self.do("node.remove", "n4", duty, False)
+        for form, serves in ("node.drain", False), ("node.resume", True), ("node.remove", False):
+            # A plan is outdated by each move that ends.
+            page.until("the moves end", lambda: not any(self.admin("/layout")[one] for one in ("sets_to_move", "partitions_to_move")), 90)
+            self.do(form, "n4", duty, serves)

@@ -97,6 +97,7 @@ class NamedOperators(Served):
         self.assertEqual([self.ask(method, "/api/node/n1/layout", writer).status for method in ("GET", "POST")], [200, 403])
 
     def test_the_console_gives_a_personal_token_no_setting_that_needs_the_admin_token(self):
+        self.admin("/v1/settings", set={"backup.to": '""'})
         page.driver.get(f"http://127.0.0.1:{self.port}/site")
         page.run("sessionStorage.clear()")
         page.driver.get(f"http://127.0.0.1:{self.port}/#backups")

@@ -11,7 +11,9 @@ expect(replication(first)[1].state == "standing by", "the first region still ser
 switch_standby("orders", other)
 eventually("10s", "a write is acknowledged", function() return near:put("/orders/1", "paid").ok end)
 
+expect(reaches(other, first), "the first region does not answer")
 for _, node in ipairs(lost) do crash(node) end
+expect(not reaches(other, first), "the lost region answers")
 promote(other, first)
 eventually("10s", "the standby serves the write", function() return far:get("/orders/1").body == "paid" end)
 

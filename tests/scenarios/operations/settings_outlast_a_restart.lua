@@ -1,4 +1,5 @@
 -- A setting that a command has changed stays when a node starts again with its unchanged file.
+expect(setting_keys("n1")["audit.requests"].default == '"changes"')
 set_settings {["audit.requests"] = "writes"}
 crash "n1"
 start "n1"

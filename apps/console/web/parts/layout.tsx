@@ -1,7 +1,7 @@
 // Orders that move data, and their progress.
 import type {VNode} from "preact";
 import {get, post} from "../api";
-import {bytes, command, duration, plural} from "../format";
+import {bytes, command, duration, plural, reason} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
 import {Action} from "./action";
 import type {Plan} from "./form";
@@ -27,7 +27,9 @@ export function Order(props: OrderProps): VNode | null {
   };
   return <Action form={props.of === "node" ? `node.${props.verb}` : `partition.${props.verb}`} label={label} title={`${label} the ${of} ${name}`} danger plan={plan}
     command={() => command(of, verb, "FILE", name)}
-    run={(_, run) => post("/layout", {...order, plan: run.plan}).then(() => `The cluster has begun to ${verb} the ${of} ${name}.`)}/>;
+    run={(_, run) => post("/layout", {...order, plan: run.plan}).then(() => `The cluster has begun to ${verb} the ${of} ${name}.`, failure => {
+      throw reason(failure).includes("--plan") ? new Error("The cluster has changed since this plan was made, so nothing was done. Show the new plan.") : failure;
+    })}/>;
 }
 
 export function Moves({of: {data, error}}: {of: Loaded<Layout>}): VNode {
