@@ -49,14 +49,6 @@ void ask_status(caf::event_based_actor* self, const Actor& role, const Question&
 
 // ---- what is changed ----
 
-/// Their positions are in a text that the caller has never seen.
-std::string text_of(const std::vector<topology::mistake>& mistakes) {
-  std::string text;
-  for (const auto& one : mistakes)
-    text += (text.empty() ? "" : "\n") + one.text + (one.mend.empty() ? "" : "; " + one.mend);
-  return text;
-}
-
 /// One change on its way through the root partition.
 struct change {
   http::exchange_ptr exchange;
@@ -90,11 +82,12 @@ void set_at_root(caf::event_based_actor* self, const change_ptr& of, const v1::C
   const auto words = topology::balance_text(keys_of(of->what.set()));
   const auto before = topology::apply_balance(of->of_file, map.balance());
   const auto alone = topology::apply_balance(before.read.value_or(of->of_file), words, "set");
-  if (!alone.read) return refuse(of->exchange, 400, text_of(alone.mistakes));
+  if (!alone.read) return refuse(of->exchange, 400, topology::without_positions(alone.mistakes));
   const auto text =
       of->what.reset() ? std::string() : topology::merge_balance(map.balance(), words);
   const auto outcome = topology::apply_balance(of->of_file, text);
-  if (!outcome.read) return refuse(of->exchange, 400, text_of(outcome.mistakes));
+  if (!outcome.read)
+    return refuse(of->exchange, 400, topology::without_positions(outcome.mistakes));
   v1::RoutedCommand command;
   command.mutable_route()->set_partition(0);
   command.mutable_command()->mutable_set_balance()->set_balance(text);

@@ -48,8 +48,8 @@ struct admin_route {
   bool is_in_console = false;
 };
 
-/// Lets the console call the route. Backups, recovery, faults and raw messages stay with the
-/// command line.
+/// Lets the console call the route. The contents of backups, recovery, faults and raw messages stay
+/// with the command line.
 inline admin_route in_console(admin_route row) {
   row.is_in_console = true;
   return row;

@@ -20,15 +20,6 @@ set_cache to_set(const topology::cache_change& from) {
   return made;
 }
 
-std::string lines_of(const std::vector<topology::mistake>& mistakes) {
-  std::string text;
-  for (const auto& one : mistakes) {
-    if (!text.empty()) text += "\n";
-    text += one.mend.empty() ? one.text : one.text + "; " + one.mend;
-  }
-  return text;
-}
-
 cache_words cache_words_of(const v1::Faults& held) {
   cache_words all;
   for (const auto& one : held.caches())
@@ -56,7 +47,7 @@ std::variant<set_cache, std::string> read_cache_words(
     const topology::cluster& of, const std::string& type,
     const std::map<std::string, std::string>& words) {
   const auto outcome = topology::read_cache_change(of, type, words);
-  if (!outcome.read) return lines_of(outcome.mistakes);
+  if (!outcome.read) return topology::without_positions(outcome.mistakes);
   return to_set(*outcome.read);
 }
 

@@ -67,6 +67,13 @@ bool cluster::gated() const {
 
 bool cluster::balanced() const { return !nodes_with(role::balancer).empty(); }
 
+std::string without_positions(const std::vector<mistake>& all) {
+  std::string text;
+  for (const auto& one : all)
+    text += (text.empty() ? "" : "\n") + one.text + (one.mend.empty() ? "" : "; " + one.mend);
+  return text;
+}
+
 std::string mistake::render() const {
   auto where = line == 0 ? file : fmt::format("{}:{}:{}", file, line, column);
   auto out = fmt::format("{}: {}", where, text);

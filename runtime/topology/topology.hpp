@@ -316,6 +316,9 @@ struct mistake {
       const;  ///< "laptop.toml:4:9: unknown role 'databse'; did you mean 'database'?"
 };
 
+/// Returns a line for each, for mistakes in values that the user has not written into a file.
+std::string without_positions(const std::vector<mistake>& all);
+
 struct outcome {
   std::optional<cluster> read;    ///< set if there is no mistake
   std::vector<mistake> mistakes;  ///< all of them, in file order
