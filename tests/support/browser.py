@@ -151,6 +151,14 @@ class Browser:
         """Returns what the page says about the last action."""
         return self.run("return document.querySelector('.results')?.innerText ?? ''")
 
+    def hold_requests(self):
+        """Makes the requests that may change something wait."""
+        self.run("window.held = []")
+
+    def release_requests(self):
+        self.until("a request", lambda: self.run("return held.length"))
+        self.run("const all = held; held = null; all.forEach(send => send())")
+
     def take_log(self, is_wanted):
         self.log += self.driver.get_log("browser")
         taken, self.log = [one["message"] for one in self.log if is_wanted(one)], [one for one in self.log if not is_wanted(one)]

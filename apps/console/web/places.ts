@@ -10,6 +10,9 @@ export const folderOf = (key: string): string => key.slice(0, key.lastIndexOf("/
 export const bucketExists = (bucket: string): Promise<boolean> =>
   call("HEAD", pathOf(bucket)).then(() => true, failure => unless(400, 403, 404)(failure) ?? (failure as Refusal).status === 403);
 
+export const folderExists = async (bucket: string, prefix: string): Promise<boolean> =>
+  all((await call("GET", pathOf(bucket), {query: {"list-type": "2", "max-keys": "1", prefix}})).xml, "Contents").length > 0;
+
 export const newBucketField: Field = {label: "Name", help: "Use 3 to 63 lower-case letters, digits, hyphens and dots."};
 
 export const bucketField = (label: string): Field => ({
@@ -23,7 +26,6 @@ export const bucketField = (label: string): Field => ({
 export const folderField = (label: string, known?: string): Field => ({
   label, optional: true, hint: "the whole bucket", clean: folderPrefix,
   verify: async (prefix, {bucket = known ?? ""}) => {
-    const isEmpty = async (): Promise<boolean> => all((await call("GET", pathOf(bucket), {query: {"list-type": "2", "max-keys": "1", prefix}})).xml, "Contents").length === 0;
-    if (/[*?]/.test(prefix) && await isEmpty()) throw new Error(`There is no folder ${prefix}, and a folder's name has no wildcards.`);
+    if (/[*?]/.test(prefix) && !await folderExists(bucket, prefix)) throw new Error(`There is no folder ${prefix}, and a folder's name has no wildcards.`);
   },
 });

@@ -1,6 +1,6 @@
 // The walks over a bucket that the cluster does: sizes by folder, emptying and rewinding (docs/buckets.md#the-requests).
 import {call, callJson, isRefused, pathOf} from "./aws";
-import {bytes, plural} from "./format";
+import {bytes, plural, reason} from "./format";
 import type {Progress} from "./parts/form";
 import type {Fields} from "./signing";
 
@@ -59,7 +59,7 @@ export async function carryOut(kind: Kind, bucket: string, prefix: string, more:
       now = await (signal.aborted ? ask("POST", {cancel: ""}) : ask("GET"));
       heardAt = Date.now();
     } catch (failure) {
-      if (isRefused(failure) || Date.now() - heardAt > silenceMsMax) throw failure;
+      if (isRefused(failure) || Date.now() - heardAt > silenceMsMax) throw new Error(`${reason(failure)} The work may go on in the cluster.`, {cause: failure});
     }
   }
   return now;

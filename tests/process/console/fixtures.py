@@ -14,6 +14,7 @@ import unittest
 import urllib.parse
 
 import boto3
+from tests.support.brokers import Webhook
 from tests.support.browser import Browser
 from tests.support.cluster import Cluster, dunlin, free_ports
 from tests.support.s3_client import S3Client
@@ -131,6 +132,32 @@ class Served(InBrowser):
             reply = json.load(line.getresponse())
         self.assertFalse(reply.get("error") or reply.get("refusal"), reply)
         return reply
+
+    @classmethod
+    def webhook_target(cls, name, buckets):
+        """Starts `hook`, and returns its table for the topology file."""
+        cls.hook = Webhook()
+        cls.addClassCleanup(cls.hook.close)
+        (scratch / "hook-secret").write_text("a key that signs the requests of this test")
+        return (f'[[target]]\nname = "{name}"\nurl = "http://127.0.0.1:{cls.hook.server_port}/"\nbuckets = "{buckets}"\n'
+                f'secret_file = "{scratch}/hook-secret"')
+
+    def bucket(self, name, versioning=None, **options):
+        self.s3.create_bucket(Bucket=name, **options)
+        if versioning:
+            self.versioning(name, versioning)
+        return {"Bucket": name}
+
+    def versioning(self, name, status):
+        self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": status})
+
+    def buckets(self):
+        return [one["Name"] for one in self.s3.list_buckets()["Buckets"]]
+
+    def file_bucket(self, name, **files):
+        """Returns a function that gives orders about it."""
+        self.admin("/v1/buckets", action="CREATE", bucket=name, files=files)
+        return lambda action, **order: self.admin("/v1/buckets", action=action, bucket=name, **order)
 
     def create_user(self, name, *allowed):
         """Returns the user's access key and secret."""

@@ -1,14 +1,20 @@
 """The checks that every form must pass, by its kind in apps/console/web/forms.ts."""
 import functools
+import json
 import pathlib
 import re
 
 from selenium.webdriver.common.by import By
-from tests.process.console.fixtures import page
+from tests.process.console.fixtures import Served, page
 
 LISTS = (pathlib.Path(__file__).resolve().parents[3] / "apps/console/web/forms.ts").read_text()
 KINDS = {name: kind for kind, names in re.findall(r"const (\w+) = \[(.*?)\]", LISTS, re.S) for name in re.findall('"(.*?)"', names)}
 covered, driven = set(), set()
+ACCOUNT = "arn:aws:iam::000000000000:"
+
+
+def allowing(action, **more):
+    return json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": action, **(more or {"Resource": "*"})}]})
 
 
 def covers(names):
@@ -123,3 +129,12 @@ class FormChecks:
         page.see(words)
         sent = page.sent()
         self.assertEqual(len(sent), len(set(sent)), sent)
+
+
+class SignedIn(FormChecks, Served):
+    """An operator at one node that has three further classes."""
+    nodes, extra = 1, "".join(f'[[class]]\nname = "{name}"\ncopies = 1\n' for name in ("one", "two", "three"))
+
+    def setUp(self):
+        super().setUp()
+        self.sign_in()

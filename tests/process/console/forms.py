@@ -1,8 +1,7 @@
 """These tests drive the forms for a bucket's settings and for identities, and check what S3 and IAM then store."""
 import json
 
-from tests.process.console.fixtures import Served, card, page, place, row, scratch
-from tests.support.brokers import Webhook
+from tests.process.console.fixtures import Served, card, page, place, row
 from tests.support.cluster import dunlin, wait_for
 
 
@@ -11,11 +10,7 @@ class Forms(Served):
 
     @classmethod
     def setUpClass(cls):
-        cls.hook = Webhook()
-        cls.addClassCleanup(cls.hook.close)
-        (scratch / "hook-secret").write_text("a key that signs the requests of this test")
-        cls.extra = (f'[[target]]\nname = "thumbnails"\nurl = "http://127.0.0.1:{cls.hook.server_port}/"\nbuckets = "told"\n'
-                     f'secret_file = "{scratch}/hook-secret"')
+        cls.extra = cls.webhook_target("thumbnails", "told")
         super().setUpClass()
 
     def open_settings(self, bucket):

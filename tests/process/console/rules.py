@@ -1,4 +1,4 @@
-"""What dialogs, summaries and errors say, and what actions leave behind. every_form.py has the checks that all forms share."""
+"""What dialogs, summaries and errors say, and what actions leave behind. form_checks.py has the checks that all forms share."""
 import base64
 import contextlib
 import datetime
@@ -8,7 +8,6 @@ import re
 from botocore.exceptions import ClientError
 from selenium.webdriver import ActionChains, Keys
 from tests.process.console.fixtures import Served, card, page, place, row, row_with
-from tests.process.console.uploads import hold_requests, release_requests
 from tests.support.cluster import content, dunlin, wait_for
 
 
@@ -27,15 +26,6 @@ class Helpers(Served):
         super().setUp()
         self.sign_in()
 
-    def bucket(self, name, versioning=None, **options):
-        self.s3.create_bucket(Bucket=name, **options)
-        if versioning:
-            self.versioning(name, versioning)
-        return {"Bucket": name}
-
-    def versioning(self, name, status):
-        self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": status})
-
     @contextlib.contextmanager
     def case(self, name):
         """The test goes on after a failure in it."""
@@ -51,10 +41,6 @@ class Helpers(Served):
         text = page.dialog()
         page.dismiss()
         return text
-
-    def file_bucket(self, name, **files):
-        self.admin("/v1/buckets", action="CREATE", bucket=name, files=files)
-        return lambda action, **order: self.admin("/v1/buckets", action=action, bucket=name, **order)
 
 
 class Actions(Helpers):
@@ -110,13 +96,13 @@ class Actions(Helpers):
         page.go("tenants")
         page.click("Create tenant")
         page.fill(name="acme")
-        hold_requests()
+        page.hold_requests()
         page.click("Create tenant", "//dialog")
         page.until("the request", lambda: page.run("return held.length"))
         page.run("document.querySelector('dialog button').click()")
         press(Keys.ESCAPE, Keys.ESCAPE, Keys.ESCAPE)
         page.driver.back()
-        release_requests()
+        page.release_requests()
         self.assertEqual(self.client_of(page.outcome()).request("GET", "/").status, 200)
         press(Keys.ESCAPE, Keys.ESCAPE)
         self.assertIn("AWS_SECRET_ACCESS_KEY", page.dialog())
@@ -136,16 +122,36 @@ class Actions(Helpers):
         self.assertIn("Nothing was changed", page.act("Make public", folder="x" * 30_000))
         self.assertEqual(self.s3.get_public_access_block(**at)["PublicAccessBlockConfiguration"], block)
 
+    def test_a_publication_without_a_reply_is_not_called_undone(self):
+        self.s3.put_object(**self.bucket("unsure"), Key="a")
+        page.go(place(bucket="unsure", show="Settings"))
+        page.run("""const {get} = Object.getOwnPropertyDescriptor(XMLHttpRequest.prototype, 'status');
+            Object.defineProperty(XMLHttpRequest.prototype, 'status', {get() { return this['Pass-Method'] === 'PUT' ? 0 : get.call(this); }})""")
+        self.assertIn("may be public now", page.act("Make public"))
+        self.assertEqual(self.anonymous("/unsure/a"), 200)
+
+    def test_stop_ends_a_deletion_after_its_batch(self):
+        self.fill("stopped", 1125, "logs/")
+        page.go(place(bucket="stopped"))
+        page.hold_requests()
+        page.click("Delete")
+        page.click("Delete", "//dialog")
+        page.until("the first batch", lambda: page.run("return held.length"))
+        page.click("Stop")
+        page.release_requests()
+        self.assertIn("stopped after 1,000 objects", page.outcome())
+        self.assertEqual(len(self.keys("stopped")), 125)
+
     def test_back_does_not_stop_the_deletion_of_a_folder(self):
         self.fill("long", 1125, "logs/")
         page.go(place(bucket="long"))
-        hold_requests()
+        page.hold_requests()
         page.click("Delete")
         page.click("Delete", "//dialog")
         page.until("the first batch", lambda: page.run("return held.length"))
         page.driver.back()
         page.see("Nodes and leaders")
-        release_requests()
+        page.release_requests()
         page.see("Deleted 1,125 objects from long", 10)
         self.assertEqual(self.keys("long"), [])
 

@@ -7,21 +7,11 @@ from tests.process.console.form_checks import FormChecks, covers
 from tests.support.cluster import content
 
 
-def hold_requests():
-    page.run("window.held = []")
-
-
-def release_requests():
-    page.until("a request", lambda: page.run("return held.length"))
-    page.run("const all = held; held = null; all.forEach(send => send())")
-
-
 class Uploads(FormChecks, Served):
     nodes = 1
 
     def open_bucket(self, name):
-        self.s3.create_bucket(Bucket=name)
-        self.s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
+        self.bucket(name, "Enabled")
         self.sign_in()
         page.go(place(bucket=name))
 
@@ -38,17 +28,17 @@ class Uploads(FormChecks, Served):
         self.open_bucket("race")
         for size in 10, 17 << 20:
             (file := scratch / f"size-{size}").write_bytes(content(1, size))
-            hold_requests()
+            page.hold_requests()
             page.upload(file)
             for theirs, words in (b"first", "An object has this name"), (b"second", "written this object again"):
                 page.until("the upload begins", lambda: page.run("return held.length"))
                 self.s3.put_object(Bucket="race", Key=file.name, Body=theirs)
-                release_requests()
+                page.release_requests()
                 page.until("its end", lambda: words in page.text() or "Uploaded 1 of 1" in page.text())
                 self.assertEqual(self.stored("race", file.name)[:20], theirs)
-                hold_requests()
+                page.hold_requests()
                 page.click("Replace")
-            release_requests()
+            page.release_requests()
             page.see("Uploaded 1 of 1")
             self.assertEqual(hashlib.sha256(self.stored("race", file.name)).digest(), hashlib.sha256(file.read_bytes()).digest())
             page.click("Dismiss")

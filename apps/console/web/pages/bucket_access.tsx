@@ -1,7 +1,7 @@
 // Who may use a bucket: its policy, and whether it is public.
 import type {VNode} from "preact";
 import {account, may, type BucketRights, type BucketSummary} from "../account";
-import {call, configure, iam, iamList, pathOf, settingOf, text} from "../aws";
+import {call, configure, iam, iamList, isRefused, pathOf, settingOf, text} from "../aws";
 import {reason, visible} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
@@ -55,7 +55,12 @@ async function makePublic(bucket: string, {folder, lists}: Fields): Promise<void
   const added: Statement[] = [{...everybody, Action: "s3:GetObject", Resource: `${bucketArn(bucket)}/${keysIn(folder)}`}];
   if (lists) added.push({...everybody, Action: "s3:ListBucket", Resource: bucketArn(bucket), ...folder && {Condition: {StringLike: {"s3:prefix": keysIn(folder)}}}});
   const restoreBlock = await changeBlock(bucket, {BlockPublicPolicy: "false", RestrictPublicBuckets: "false"});
-  await orUndo(() => changePolicy(bucket, all => [...all, ...added]), restoreBlock, "The block on public policies is lifted.");
+  const undo = async (failure: unknown): Promise<void> => {
+    await restoreBlock();
+    // A request without a reply may have stored the policy.
+    if (!isRefused(failure)) throw failure;
+  };
+  await orUndo(() => changePolicy(bucket, all => [...all, ...added]), undo, "The bucket may be public now, or have lost its block on public policies.");
 }
 
 async function makePrivate(bucket: string): Promise<void> {

@@ -68,7 +68,9 @@ function Rewind({bucket, folder, rights}: InFolder): VNode {
   };
   const run = async (values: Fields, progress: Progress): Promise<Kept> => {
     const outcome = await carryOut("rewind", bucket, values.folder, target(values), progress), shortfall = shortfallOf(outcome);
-    const undoing = `To undo it, rewind to ${outcome.undo_snapshot ? `the snapshot ${outcome.undo_snapshot}` : moment(outcome.begun_ms - 1000)}.`;
+    const undoing = outcome.undo_snapshot ? `To undo it, rewind to the snapshot ${outcome.undo_snapshot}.`
+      : `To undo it, rewind to ${moment(outcome.begun_ms - 1000)}. ` +
+        `If clients wrote in the second after that, use dunlin bucket rewind with --to ${new Date(outcome.begun_ms).toISOString()}.`;
     if (shortfall) throw new Error(`${countsOf("rewind", outcome)} ${shortfall} ${undoing}`);
     return new Kept(`${countsOf("rewind", outcome)} ${undoing}`);
   };

@@ -12,7 +12,7 @@ import {Copy} from "../parts/copy";
 import type {Field} from "../parts/field";
 import {DropZone} from "../parts/transfers";
 import {Card, Notice, Show, Table, Text} from "../parts/widgets";
-import {folderOf} from "../places";
+import {folderExists, folderOf} from "../places";
 import {versioningOf} from "../rules";
 import {FolderOrders, snapshotNames} from "./bucket_walks";
 import {CopyLinks, Download} from "./object";
@@ -93,10 +93,8 @@ function CreateFolder({bucket, folder}: {bucket: string, folder: string}): VNode
     if (!folderPrefix(typed) || typed.split("/").some(one => one === "..")) throw new Error("This cannot name a folder.");
     return folderPrefix(typed);
   }};
-  const exists = (prefix: string): Promise<boolean> =>
-    call("GET", pathOf(bucket), {query: {"list-type": "2", "max-keys": "1", prefix}}).then(({xml}) => all(xml, "Contents").length > 0);
   return <Action form="folder.create" label="Create folder" title={`Create a folder in ${bucket}/${folder}`} fields={{name}}
-    conflict={async values => await exists(folder + values.name) && `The folder ${values.name} exists already.`}
+    conflict={async values => await folderExists(bucket, folder + values.name) && `The folder ${values.name} exists already.`}
     run={values => call("PUT", pathOf(bucket, folder + values.name), {headers: {"if-none-match": "*"}}).then(() => `The folder ${values.name} is created.`)}/>;
 }
 

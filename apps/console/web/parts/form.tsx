@@ -42,11 +42,11 @@ interface Opened {before: Fields, fields: Record<string, Field>}
 interface State {step?: "planning" | "running", progress?: string, error?: string, plan?: Plan & {of: string}}
 
 /** Does the work, and undoes an earlier step if it fails. `remains` says what is left if that fails too. */
-export async function orUndo<T>(work: () => Promise<T>, undo: () => Promise<unknown>, remains: string): Promise<T> {
+export async function orUndo<T>(work: () => Promise<T>, undo: (failure: unknown) => Promise<unknown>, remains: string): Promise<T> {
   try {
     return await work();
   } catch (failure) {
-    throw new Error(`${reason(failure)} ${await undo().then(() => "Nothing was changed.", () => remains)}`, {cause: failure});
+    throw new Error(`${reason(failure)} ${await undo(failure).then(() => "Nothing was changed.", () => remains)}`, {cause: failure});
   }
 }
 
@@ -100,6 +100,7 @@ function OpenForm({props, host, before, fields}: Opened & {props: FormProps, hos
     try {
       if (props.read && JSON.stringify(await props.read()) !== JSON.stringify(before))
         throw new Error("Somebody has changed this since you opened the dialog, so nothing was done. Open it again to see the new state.");
+      if (signal.aborted) throw new Error("You have stopped it before it began.");
       const result = await props.run(values, {before, plan: plan?.id, say, signal});
       host?.finish(result);
       return {};
