@@ -58,6 +58,11 @@ std::uint32_t limit_of(const RecordQuery& query) {
   return query.limit() == 0 ? usual : std::min(query.limit(), most);
 }
 
+bool has_searched(const Filter& filter, const Scanned& reply) {
+  const auto streams = static_cast<std::size_t>(reply.streams_size());
+  return streams >= (has_wildcards(filter) ? record_streams.size() : record_streams_min);
+}
+
 RecordPage merge(const RecordQuery& query, cursor from,
                  const std::map<std::string, Scanned>& replies, std::int64_t end_since_ms) {
   RecordPage page;

@@ -19,7 +19,10 @@ struct cursor {
 
 std::uint32_t limit_of(const RecordQuery& query);
 
-/// Each reply must have at least `record_streams_min` streams.
+/// False if the node's disk has failed, or if it runs release 22 and has taken wildcards as text.
+bool has_searched(const Filter& filter, const Scanned& reply);
+
+/// Each reply must pass `has_searched`.
 RecordPage merge(const RecordQuery& query, cursor from,
                  const std::map<std::string, Scanned>& replies, std::int64_t end_since_ms);
 

@@ -42,9 +42,7 @@ static task<RecordPage> gather_records(auditor_state& at, RecordQuery query) {
   const auto began_ms = at.options.clock->now_ms();
   auto gathering = at.work.request_all<Scanned>(all, peer_timeout);
   auto heard = co_await gathering;
-  std::erase_if(heard, [](const auto& one) {
-    return static_cast<std::size_t>(one.second.streams_size()) < record_streams_min;
-  });
+  std::erase_if(heard, [&](const auto& one) { return !has_searched(query.filter(), one.second); });
   // Clocks differ, and a record may wait in memory for a moment.
   constexpr std::int64_t margin_ms = 60'000;
   auto page = merge(query, *from, heard, began_ms - margin_ms);

@@ -96,7 +96,7 @@ private:
   }
 
   const Filter& by_;
-  bool is_pattern_ = by_.operation().contains('*');
+  bool is_pattern_ = has_wildcards(by_);
   std::vector<std::string> needles_;
 };
 

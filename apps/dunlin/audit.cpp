@@ -96,7 +96,10 @@ private:
     if (!refusal_.empty()) return page;
     query_.set_cursor(page.cursor());
     for (const auto& node : page.missing_nodes())
-      warn_once(fmt::format("the records of {} are missing, because it does not answer", node));
+      warn_once(fmt::format("the records of {} are missing, because it does not answer{}", node,
+                            query_.filter().operation().contains('*')
+                                ? ", or is too old to search with wildcards"
+                                : ""));
     if (page.skipped()) warn_once("some records are damaged, or have left the spool meanwhile");
     return page;
   }

@@ -253,6 +253,21 @@ TEST(AuditPages, TakeTheCursorsAndRepliesOfNodesWithTwoStreams) {
   EXPECT_FALSE(audit::cursor::parse(text + ".6"));
 }
 
+TEST(AuditPages, ANodeWithTwoStreamsHasNotSearchedWithWildcards) {
+  const auto has_searched = [](const char* operation, int streams) {
+    audit::Filter filter;
+    filter.set_operation(operation);
+    audit::Scanned reply;
+    while (reply.streams_size() < streams)
+      reply.add_streams();
+    return audit::has_searched(filter, reply);
+  };
+  EXPECT_FALSE(has_searched("PutObject", 0));
+  EXPECT_TRUE(has_searched("PutObject", 2));
+  EXPECT_FALSE(has_searched("Put*", 2));
+  EXPECT_TRUE(has_searched("Put*", 6));
+}
+
 TEST(AuditPages, ListEachRecordOnceInBothDirectionsAndNameSilentNodes) {
   audit_world world("requests = 'all'", 3);
   audit::RecordQuery query;

@@ -102,7 +102,10 @@ export function Audit(place: Place): VNode {
     <Filters page="audit" place={place} fields={filters}/>
     <Coverage of={spools.data}/>
     <Show of={useLoaded(() => find(place))}>{({records, cursor, more, complete}) => <>
-      {!complete && <Notice tone="warn">Some records are missing, because a node does not answer or its files are damaged.</Notice>}
+      {!complete && <Notice tone="warn">
+        Some records are missing, because a node does not answer or its files are damaged.
+        {place.operation && " A node that is not yet upgraded cannot search by operation."}
+      </Notice>}
       <Card title="Records" actions={more && <a href={link("audit", {...place as Record<string, string>, cursor})}>Older</a>}>
         <Table rows={records} id={one => one.id} empty={(more ? "No recent record matches." : "No record matches.") + hint} columns={{
           Time: one => when(one.time),
