@@ -58,9 +58,11 @@ private:
     const auto before = order.progress();
     std::optional<jobs::failure> met;
     try {
-      order_work turn(work(), options(), order);
-      co_await turn.begin();
-      co_await (order.has_rewind() ? rewind_some : empty_some)(turn);
+      if (!order.is_stopping()) {
+        order_work turn(work(), options(), order);
+        co_await turn.begin();
+        co_await (order.has_rewind() ? rewind_some : empty_some)(turn);
+      }
     } catch (const jobs::failure& why) {
       met = why;
     }

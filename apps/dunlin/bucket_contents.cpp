@@ -17,7 +17,6 @@
 #include <boost/json.hpp>
 
 #include <iostream>
-#include <thread>
 
 namespace dunlin::commands {
 
@@ -28,8 +27,6 @@ using walks::Progress;
 
 /// The value of a parameter that needs none. An order leaves out the empty ones.
 constexpr auto flag = "true";
-/// The job learns of a cancellation when it saves the order next.
-constexpr std::chrono::seconds last_turn_time{2};
 constexpr auto time_advice =
     "give --to a time such as \"2h ago\" or 2027-01-31T12:00:00Z, or use --to-snapshot";
 
@@ -137,11 +134,7 @@ account_output follow_order(const account_client& account, const contents_option
                             xml_fields query) {
   if (of.cancels) query["cancel"] = flag;
   auto now = of.progress(account, of.only_shows ? "GET" : "POST", query);
-  if (!of.cancels && !of.only_shows && !of.detaches) now = await_order(account, of, now);
-  if (of.cancels && now.state() == Progress::CANCELLED) {
-    std::this_thread::sleep_for(last_turn_time);
-    now = of.progress(account, "GET");
-  }
+  if (!of.only_shows && !of.detaches) now = await_order(account, of, now);
   auto out = describe_order(of, now);
   if (of.rewinds && (now.restored() + now.removed() > 0 || now.state() != Progress::DONE ||
                      !now.undo_snapshot().empty()))

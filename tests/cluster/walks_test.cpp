@@ -279,24 +279,26 @@ TEST_P(OneBucketWalk, EmptyingSparesAnObjectThatIsReplacedAfterItWasListed) {
   EXPECT_EQ(status("HEAD", "999"), 200);
 }
 
-TEST_P(OneBucketWalk, ACancelledOrderCountsItsLastTurn) {
+TEST_P(OneBucketWalk, ACancelledOrderEndsWithItsFinalCounts) {
   fill("a", 200);
   EXPECT_EQ(cluster.call(through, "POST", "/walked", "dunlin-empty=&prefx=b").status, 400);
   const auto before = inventory().size();
   must("POST", "", "dunlin-empty=");
   while (inventory().size() == before)
     cluster.time().run_for(1ms);
-  EXPECT_THAT(must("POST", "", "cancel=&dunlin-empty="), testing::HasSubstr("CANCELLED"));
+  auto progress = boost::json::parse(must("POST", "", "cancel=&dunlin-empty="));
+  if (progress.at("state") == "RUNNING") progress = await_end();
   cluster.time().run_for(10s);
-  EXPECT_EQ(await_end().at("removed").to_number<std::size_t>(), before - inventory().size());
+  EXPECT_EQ(progress.at("removed").to_number<std::size_t>(), before - inventory().size());
 }
 
-TEST_P(OneBucketWalk, ACancelledOrderIsNotTakenOver) {
+TEST_P(OneBucketWalk, AnotherNodeEndsACancelledOrderWithoutGoingOn) {
   fill("a", 30);
   must("POST", "", "dunlin-empty=");
   cluster.crash("a1");
   through = "a2";
-  EXPECT_THAT(must("POST", "", "cancel=&dunlin-empty="), testing::HasSubstr("CANCELLED"));
+  must("POST", "", "cancel=&dunlin-empty=");
+  EXPECT_EQ(await_end().at("state"), "CANCELLED");
   cluster.time().run_for(2min);
   EXPECT_EQ(inventory().size(), 100U);
 }

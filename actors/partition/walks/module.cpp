@@ -40,6 +40,12 @@ std::vector<Order> list_orders(const machine::module_reader& rows, std::string_v
   return all;
 }
 
+status::Status put_order(machine::module_writer& rows, std::string_view kind, const Order& order) {
+  v1::ModuleRecord record;
+  record.set_payload(order.SerializeAsString());
+  return rows.put(order_table, row_of(kind, order), record);
+}
+
 status::Status store_order(machine::module_writer& rows, Order order) {
   const auto has_ended = order.progress().state() != Progress::RUNNING;
   order.set_step(rows.next_tick());
@@ -48,10 +54,7 @@ status::Status store_order(machine::module_writer& rows, Order order) {
     order.clear_caller();
     order.clear_position();
   }
-  v1::ModuleRecord record;
-  record.set_payload(order.SerializeAsString());
-  const auto code =
-      rows.put(order_table, row_of(has_ended ? ended_rows : running_rows, order), record);
+  const auto code = put_order(rows, has_ended ? ended_rows : running_rows, order);
   if (code != status::OK) return code;
   rows.erase(order_table, row_of(has_ended ? running_rows : ended_rows, order));
   if (const auto all = has_ended ? list_orders(rows, ended_rows) : std::vector<Order>();
@@ -75,19 +78,12 @@ status::Status start_order(machine::module_writer& rows, Order order) {
   return store_order(rows, std::move(order));
 }
 
-/// An order is cancelled in the middle of a turn, whose changes must still be reported.
-status::Status count_last_turn(machine::module_writer& rows, Order saved) {
-  const auto ended = find_order(rows, ended_rows, saved);
-  const auto changes = [](const Progress& of) {
-    return of.removed() + of.restored() + of.aborted_uploads();
-  };
-  if (ended && ended->begun_ms() == saved.begun_ms() &&
-      ended->progress().state() == Progress::CANCELLED &&
-      changes(saved.progress()) > changes(ended->progress())) {
+status::Status save_order(machine::module_writer& rows, const Order& running, Order saved) {
+  if (running.step() != saved.step()) return status::PRECONDITION_FAILED;
+  if (running.is_stopping() && saved.progress().state() == Progress::RUNNING)
     saved.mutable_progress()->set_state(Progress::CANCELLED);
-    if (const auto code = store_order(rows, std::move(saved)); code != status::OK) return code;
-  }
-  return status::PRECONDITION_FAILED;
+  saved.clear_is_stopping();
+  return store_order(rows, std::move(saved));
 }
 
 bool have_one_goal(const Rewind& a, const Rewind& b) {
@@ -99,14 +95,15 @@ status::Status change_order(machine::module_writer& rows, const Command& command
   const auto& given = command.order();
   auto running = find_order(rows, running_rows, given);
   if (command.action() == Command::START && !running) return start_order(rows, given);
+  if (command.action() == Command::START && running->is_stopping()) return status::AT_LIMIT;
   if (command.action() == Command::START)
     return have_one_goal(running->rewind(), given.rewind()) ? status::OK : status::IN_USE;
   if (command.action() == Command::SAVE)
-    return running && running->step() == given.step() ? store_order(rows, given)
-                                                      : count_last_turn(rows, given);
+    return running ? save_order(rows, *running, given) : status::PRECONDITION_FAILED;
   if (!running) return status::NO_SUCH_KEY;
-  running->mutable_progress()->set_state(Progress::CANCELLED);
-  return store_order(rows, std::move(*running));
+  // The step stays, so that the turn that is under way can still save its counts.
+  running->set_is_stopping(true);
+  return put_order(rows, running_rows, *running);
 }
 
 status::Status read_orders(const machine::module_reader& rows, const Query& query, Reply& reply) {

@@ -206,7 +206,9 @@ task<void> change_order(context& c, walks::Command::Action action) {
   caller.set_request_id(request.id);
   const auto status = (co_await execute(c, to_root(), walks::changing(action, order))).status();
   if (status == v1::CommandReply::AT_LIMIT)
-    throw throttled("Too many buckets are being emptied or rewound. Wait until one is done.");
+    throw throttled(
+        "Too many buckets are being emptied or rewound, or this order is still stopping. Try again "
+        "later.");
   if (status == v1::CommandReply::IN_USE)
     throw error("InvalidBucketState",
                 "Another rewind of these keys is running. Cancel that first.");

@@ -51,12 +51,14 @@ export const countsOf = (kind: Kind, {restored, removed, bytes: size}: Outcome):
 export async function carryOut(kind: Kind, bucket: string, prefix: string, more: Fields, {say, signal}: Progress): Promise<Outcome> {
   const query = {[`dunlin-${kind}`]: "", prefix};
   const ask = async (method: string, further: Fields = {}): Promise<Outcome> => JSON.parse((await call(method, pathOf(bucket), {query: {...query, ...further}})).text);
-  let now = await ask("POST", more), heardAt = Date.now();
+  let now = await ask("POST", more), heardAt = Date.now(), isStopping = false;
   while (now.state === "RUNNING") {
     say(`${countsOf(kind, now)} The work goes on in the cluster if you close this tab.${now.failure && ` It retries after: ${now.failure}`}`);
     await new Promise(resume => setTimeout(resume, pollMs));
     try {
-      now = await (signal.aborted ? ask("POST", {cancel: ""}) : ask("GET"));
+      const cancels: boolean = signal.aborted && !isStopping;
+      now = await (cancels ? ask("POST", {cancel: ""}) : ask("GET"));
+      isStopping ||= cancels;
       heardAt = Date.now();
     } catch (failure) {
       if (isRefused(failure) || Date.now() - heardAt > silenceMsMax) throw new Error(`${reason(failure)} The work may go on in the cluster.`, {cause: failure});
