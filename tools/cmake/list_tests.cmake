@@ -1,7 +1,8 @@
 # CTest reads this file. gtest_discover_tests cannot start one process for a whole suite.
 
 # Long simulations of figures, sizes and hours, which only tools/test --all runs.
-set(extended_entries "Fleet|GridFigures|RepairRate|Sizes\\..*|Trial\\.Watching.*|Healing\\.AClusterThatAnEarly.*|SharedRecoding\\.ThreeNodesAre.*")
+string(JOIN | extended_entries Fleet GridFigures RepairRate "Sizes\\..*" "Trial\\.(Watching|TheSameSeed).*"
+  "Healing\\.(AClusterThatAnEarly|ANewClusterRebuilds).*" "SharedRecoding\\.ThreeNodesAre.*")
 
 # list_tests(NAME PROGRAM SUITES|CASES): adds the entries NAME.Suite or NAME.Suite.Case, with the label NAME.
 function(list_tests name program entries)

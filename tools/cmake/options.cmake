@@ -68,6 +68,11 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CMAKE_CROSSCOMPILING)
   # clang spends about a tenth of its time in glibc's allocator.
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${pkgcfg_lib_TCMALLOC_tcmalloc_minimal})
+elseif(NOT CMAKE_CROSSCOMPILING AND NOT PROJECT_BINARY_DIR MATCHES "[ :]")  # These separate the paths of LD_PRELOAD.
+  set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
+  execute_process(COMMAND ${CMAKE_CXX_COMPILER} -O2 -shared -fPIC -nostdlib++ ${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp -o ${huge_pages}
+    COMMAND_ERROR_IS_FATAL ANY)
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${huge_pages} GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864)
 endif()
 find_program(DUNLIN_MOLD mold)
 if(DUNLIN_MOLD)
