@@ -288,6 +288,7 @@ TEST_P(OneBucketWalk, ACancelledOrderEndsWithItsFinalCounts) {
     cluster.time().run_for(1ms);
   auto progress = boost::json::parse(must("POST", "", "cancel=&dunlin-empty="));
   if (progress.at("state") == "RUNNING") progress = await_end();
+  EXPECT_EQ(progress.at("state"), "DONE") << "the turn that was under way has removed everything";
   cluster.time().run_for(10s);
   EXPECT_EQ(progress.at("removed").to_number<std::size_t>(), before - inventory().size());
 }
@@ -350,7 +351,10 @@ TEST_P(OneBucketWalk, ACancelledRewindStopsWithinItsPage) {
   while (inventory().size() == 800)
     cluster.time().run_for(1ms);
   must("POST", "", "cancel=&dunlin-rewind=");
+  const auto progress = await_end("dunlin-rewind=");
+  EXPECT_EQ(progress.at("state"), "CANCELLED");
   cluster.time().run_for(1min);
+  EXPECT_EQ(progress.at("restored").to_number<std::size_t>(), inventory().size() - 800);
   EXPECT_LT(inventory().size(), 1000U);
 }
 
