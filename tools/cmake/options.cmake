@@ -68,7 +68,7 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CMAKE_CROSSCOMPILING)
   # clang spends about a tenth of its time in glibc's allocator.
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${pkgcfg_lib_TCMALLOC_tcmalloc_minimal})
-elseif(NOT CMAKE_CROSSCOMPILING AND NOT PROJECT_BINARY_DIR MATCHES "[ :]")  # These separate the paths of LD_PRELOAD.
+elseif(NOT CMAKE_CROSSCOMPILING AND NOT PROJECT_BINARY_DIR MATCHES "[ :]")  # LD_PRELOAD splits a path at a space or colon.
   set(huge_pages ${PROJECT_BINARY_DIR}/huge_pages.so)
   execute_process(COMMAND ${CMAKE_CXX_COMPILER} -O2 -shared -fPIC -nostdlib++ ${CMAKE_CURRENT_LIST_DIR}/huge_pages.cpp -o ${huge_pages}
     COMMAND_ERROR_IS_FATAL ANY)
