@@ -283,8 +283,10 @@ private:
     if (!mix_.cluster->wait_until_ready(bound))
       mix_.found.add("progress", fmt::format("not every node is ready {} s after the last fault",
                                              bound.count()));
+    // The clients still write. With the smallest pieces and the longest delays, one snapshot takes
+    // nearly a minute, and the first may be outrun.
     if (mix_.faults.counts().contains("flip_metadata"))
-      mix_.found.add_all("metadata", await_sound_metadata(*mix_.cluster, 60s));
+      mix_.found.add_all("metadata", await_sound_metadata(*mix_.cluster, 180s));
     mix_.clients.stop();
     mix_.buckets.stop();
     mix_.users.stop();

@@ -81,6 +81,7 @@ caf::result<v1::CommandReply> replica_turns::on_command(v1::PartitionCommand&& w
   if (!leader_) return not_leader();
   wake();
   if (is_held(replication::bucket_written_by(wish.command()))) return standby_unheard();
+  if (auto refusal = refusal_for_pace(wish.command())) return refusal;
   if (auto refusal = refusal_for_space(wish.command())) return refusal;
   // Its sender writes pages instead, for which other disks may have room.
   if (!take_room_for_body(wish.command()))
@@ -99,6 +100,7 @@ void replica_turns::on_propose(const propose_round& wish) {
   wake();
   const auto at = core_->propose(wish.batch);
   if (!at) return refuse(at.error());
+  pace_.on_written(wish.batch->size());
   proposals_[at->index] = {at->term, wish.round};
   turn();
 }

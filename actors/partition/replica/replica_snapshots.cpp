@@ -187,6 +187,8 @@ void replica_turns::follow_snapshots() {
   }
   const auto making = copy_floor_ > 0 && copy_.empty();
   if (core_->wants_snapshot() && !making && now() >= copy_next_) make_copy();
+  const auto sends_entries_after_copy = core_->leads() && copy_floor_ == 0 && catch_up_bytes_ > 0;
+  if (!is_snapshot_awaited() && !sends_entries_after_copy) pace_.lift(now());
 }
 
 void replica_turns::make_copy() try {
@@ -204,7 +206,7 @@ void replica_turns::make_copy() try {
 void replica_turns::on_copied(const state_copied& done) {
   if (!done.copy || core_->lacks_state()) {
     copy_floor_ = 0;
-    return;
+    return pace_.lift(now());
   }
   copy_ = done.copy->identity;
   auto offer = std::make_shared<raft::snapshot>(*done.copy);
@@ -212,7 +214,38 @@ void replica_turns::on_copied(const state_copied& done) {
   core_->offer_snapshot(std::move(offer));
   copy_next_ = now();
   if (core_->offered()) DUNLIN_REACHED("partition.snapshot_offered");
+  on_snapshot_over(done.copy->at.index, false);
   turn();
+}
+
+bool replica_turns::is_snapshot_awaited() const {
+  return core_->wants_snapshot() || core_->snapshot_in_use();
+}
+
+// If the log was cut past the snapshot while it was made or fetched, the same would happen to each
+// later one. Slower writes do not help a follower that refuses a usable snapshot.
+void replica_turns::on_snapshot_over(raft::index_t index, bool is_refused) {
+  if (!is_snapshot_awaited()) return;
+  if (index + 1 >= core_->first_index()) {
+    if (is_refused) pace_.lift(now());
+    return;
+  }
+  constexpr std::uint64_t seconds_for_laggard_bytes = 60;
+  if (!pace_.slow_down(now(), index, options_.laggard_bytes_max / seconds_for_laggard_bytes))
+    return;
+  DUNLIN_REACHED("partition.writes_slowed");
+  log::warn("partition.writes_slowed",
+            {{"partition", options_.id}, {"bytes_per_second", pace_.limit().value_or(0)}});
+}
+
+// Deletions and the changes of the cluster's layout pass, as they do on a full disk.
+caf::error replica_turns::refusal_for_pace(const v1::Command& command) try {
+  if (!pace_.is_exceeded(now()) || (machine_ && machine_->effect_of(command) != space_effect::adds))
+    return {};
+  return make_error(ec::unavailable, "writes are slowed until a replica has caught up");
+} catch (const store_error& error) {
+  on_store_error("room", error);
+  return make_error(ec::unavailable);
 }
 
 // ---- taking ----

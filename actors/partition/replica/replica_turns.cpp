@@ -121,7 +121,10 @@ void replica_turns::on_message(v1::RaftMessage&& incoming) {
     return stop("log", ec::stale, evidence);
   }
   if (decoded->rest) core_->let_rest(is_fit_to_rest());
+  const auto ends_snapshot = decoded->kind == raft::message_kind::snapshot_reply;
+  const auto [index, is_refused] = std::pair(decoded->log_index, decoded->reject);
   core_->step(std::move(*decoded));
+  if (ends_snapshot) on_snapshot_over(index, is_refused);
   turn();
   rest_if_agreed();
 }

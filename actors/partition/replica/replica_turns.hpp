@@ -12,6 +12,7 @@
 #include "actors/partition/replica/unstored_steps.hpp"
 #include "actors/partition/replica/voter_space.hpp"
 #include "actors/partition/replica/waiting_reads.hpp"
+#include "actors/partition/replica/write_pace.hpp"
 
 #include <atomic>
 #include <map>
@@ -216,6 +217,9 @@ private:
   std::optional<raft::index_t> catch_up_floor(bool log_is_crowded) const;
   void follow_snapshots();
   void make_copy();
+  bool is_snapshot_awaited() const;
+  void on_snapshot_over(raft::index_t index, bool is_refused);
+  caf::error refusal_for_pace(const v1::Command& command);
   void fetch(const raft::ready& work);
   body_salvage::replayer log_replayer() const;
   void refuse_fetch(const raft::snapshot& offered);
@@ -316,6 +320,7 @@ private:
   std::chrono::milliseconds copy_next_{};
   // The size of the copied state. It is 0 once the followers have caught up with the log too.
   std::uint64_t catch_up_bytes_ = 0;
+  write_pace pace_;
   std::uint64_t state_bytes_ = 0;  // at the last checkpoint, since a damaged store tells nothing
   // As a follower.
   raft::snapshot_ptr fetching_;    // the keeper is at it; null: it is not

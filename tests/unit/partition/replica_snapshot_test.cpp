@@ -203,6 +203,50 @@ TEST_F(SlowInstall, TheLogThatWaitsForASnapshotDoesNotOutgrowTheState) {
   }
 }
 
+/// Each turn of 100 ms offers four writes. Returns how many the leader has refused.
+int write_for(replica_world& world, std::chrono::seconds span) {
+  auto refused = 0;
+  for (auto left = span / 100ms; left > 0; --left) {
+    for (auto i = 0; i < 4; ++i) {
+      const auto done =
+          world.wait(world.command(world.leader(), put_object(std::string(200, 'y'))));
+      refused += done->error == ec::unavailable ? 1 : 0;
+    }
+    world.advance(100ms);
+  }
+  return refused;
+}
+
+TEST_F(SlowInstall, WritesThatOutrunASnapshotAreSlowedUntilOneSucceeds) {
+  const auto away = leave_one_behind();
+  ASSERT_TRUE(begins_to_install(away));
+  EXPECT_EQ(write_for(world, 10s), 0) << "no snapshot has been outrun yet";
+  const auto refused = write_for(world, 70s);
+  EXPECT_GT(refused, 0);
+  EXPECT_LT(refused, 70 * 40);
+  EXPECT_EQ(write_for(world, 5s), 0);
+  EXPECT_EQ(world.status(away).role(), "follower");
+  EXPECT_TRUE(catches_up(away, 1s));
+}
+
+TEST_F(SlowInstall, AFollowerThatCannotTakeASnapshotDoesNotSlowWrites) {
+  const auto away = leave_one_behind();
+  ASSERT_TRUE(begins_to_install(away));
+  world.pass_piece = [](const buffer&) { return nullptr; };
+  write_for(world, 25s);
+  EXPECT_EQ(write_for(world, 20s), 0);
+  EXPECT_TRUE(is_away(away));
+}
+
+TEST_F(SlowInstall, AFollowerThatLeavesAgainDoesNotSlowWrites) {
+  const auto away = leave_one_behind();
+  ASSERT_TRUE(begins_to_install(away));
+  ASSERT_GT(write_for(world, 20s), 0);
+  world.cut.insert(away);
+  write_for(world, 5s);
+  EXPECT_EQ(write_for(world, 5s), 0);
+}
+
 TEST_F(SlowInstall, WhoIsElectedMeanwhileServesWhenItHasTheState) {
   const auto first = world.leader();
   const node_id third = first == "n3" ? "n2" : "n3";
