@@ -74,6 +74,23 @@ TEST_F(WatchedFiles, Q7_EachPartitionOfASplitBucketAnnouncesThem) {
   expect_each_change_to_be_heard();
 }
 
+TEST_F(WatchedFiles, AWatchAsksAllPartitionsAtOnce) {
+  constexpr auto delay = 40ms;
+  const auto trips_of_a_reset = [&] {
+    cluster.network().set_faults({.delay_min = delay, .delay_max = delay});
+    const auto began = cluster.time().now();
+    EXPECT_EQ(s3("GET", "?wait-ms=0&watch=").status, 200);
+    cluster.network().set_faults({});
+    return (cluster.time().now() - began) / (2 * delay);
+  };
+  heard();
+  split_at(0x20);
+  const auto with_two = trips_of_a_reset();
+  for (const auto shard : {0x40, 0x60, 0x80, 0xa0, 0xc0, 0xe0})
+    split_at(shard);
+  EXPECT_LE(trips_of_a_reset(), with_two + 2);
+}
+
 TEST_F(WatchedFiles, Q7_AMovedDirectoryResetsOnlyTheWatchesAboveAndBelowIt) {
   store(run(client.mkdir(run(client.mkdir(root, "old")), "deep")), "file");
   const auto prefixes = {"", "ol", "old/deep/", "new/deep/f", "older/", "other/"};

@@ -10,6 +10,7 @@
 #include "messages/sizes/protocol.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/side_by_side.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -65,31 +66,60 @@ public:
   }
 
 private:
+  /// The keys of the bucket that one partition holds, from some key on.
+  struct piece {
+    partition_id partition = 0;
+    std::uint64_t tick = 0;
+    std::string next_key;
+  };
+
   /// Returns the partitions that hold the prefix now, each with its newest tick. Throws unless a
   /// listing would succeed.
   task<watching::positions> ask_leaders() {
-    const auto route = to_bucket(scope_.bucket_id);
     co_await require_listing();
     // Any partition of a file bucket may announce any path.
     const auto prefix = scope_.has_files ? std::string() : scope_.prefix;
+    auto pieces = co_await ask_for_mapped_pieces(prefix);
     watching::positions all;
     std::vector<std::string> first_keys;
     for (auto key = prefix; first_keys.size() < watched_partitions_max;) {
       first_keys.push_back(key.empty() ? files::shard_key(0) : key);
-      // This query names the key at which the partition ends, however many objects it has.
-      const auto query = sizes::protocol.query(scope_.bucket_id, key, {});
-      const auto reply = co_await ask(c_, route, query);
-      sizes::SumsReply piece;
-      if (reply.status() != v1::CommandReply::OK || !piece.ParseFromString(reply.payload()))
-        throw error("ServiceUnavailable", "The bucket's partition has just started.");
-      all.emplace(reply.partition(), reply.tick());
-      key = piece.next_key();
+      if (!pieces.contains(key)) co_await ask_for_piece(key, pieces[key]);
+      const auto& one = pieces.at(key);
+      // A partition that gives keys away meanwhile may answer twice. It held all at the older tick.
+      auto& tick = all.emplace(one.partition, one.tick).first->second;
+      tick = std::min(tick, one.tick);
+      key = one.next_key;
       if (!key.empty() && key.starts_with(prefix)) continue;
       // If the announcements end after this, they do so behind the positions.
       if (scope_.has_files) co_await announce_paths(first_keys);
       co_return all;
     }
     throw error("InvalidRequest", "The prefix spans too many partitions. Watch a longer one.");
+  }
+
+  /// Asks all at once wherever this node's map has a partition begin. The map may be outdated.
+  task<std::map<std::string, piece>> ask_for_mapped_pieces(const std::string& prefix) {
+    std::vector<std::string> keys{prefix};
+    for (auto& cut : c_.world.cuts_of(scope_.bucket_id))
+      if (cut > prefix && cut.starts_with(prefix) && keys.size() < watched_partitions_max)
+        keys.push_back(std::move(cut));
+    std::map<std::string, piece> pieces;
+    auto asking = coro::side_by_side(
+        keys.size(), [&](std::size_t at) { return ask_for_piece(keys[at], pieces[keys[at]]); });
+    co_await asking;
+    co_return pieces;
+  }
+
+  task<void> ask_for_piece(const std::string& key, piece& found) {
+    const auto route = to_bucket(scope_.bucket_id);
+    // This query names the key at which the partition ends, however many objects it has.
+    const auto query = sizes::protocol.query(scope_.bucket_id, key, {});
+    const auto reply = co_await ask(c_, route, query);
+    sizes::SumsReply sums;
+    if (reply.status() != v1::CommandReply::OK || !sums.ParseFromString(reply.payload()))
+      throw error("ServiceUnavailable", "The bucket's partition has just started.");
+    found = {reply.partition(), reply.tick(), sums.next_key()};
   }
 
   task<void> require_listing() {
