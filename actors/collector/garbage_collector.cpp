@@ -137,7 +137,7 @@ private:
         returned_.erase(node);
       } else {
         DUNLIN_REACHED("collector.garbage_left_for_later");
-        log::debug("collector.replica_not_freed", {{"node", node}});
+        log::debug("collector.replica_not_freed", {{"peer", node}});
         away_.insert(node);
       }
     co_return freed;

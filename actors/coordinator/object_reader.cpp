@@ -29,7 +29,7 @@ static auto answer_of(self_pointer self, const core::fetch& wish, std::chrono::n
     add_page_hop(self, "read", node, sequence - 1, began, outcome ? ec{} : outcome.error());
     if (!outcome)
       log::debug("coordinator.read_failed_over",
-                 {{"node", node}, {"error", to_string(outcome.error())}});
+                 {{"peer", node}, {"error", to_string(outcome.error())}});
     perform_all(self, self->state.core->on_fetched(sequence, attempt, std::move(outcome)));
   };
 }
@@ -111,7 +111,7 @@ static void perform(self_pointer self, const core::failed& what) {
 
 static void perform(self_pointer self, const core::repair& wish) {
   const auto page = page_of(self, wish.what);
-  log::info("coordinator.replica_reported", {{"node", wish.node}, {"page", page_text(page)}});
+  log::info("coordinator.replica_reported", {{"peer", wish.node}, {"page", page_text(page)}});
   const auto node = self->state.context->parts.storage_at(wish.node);
   if (!node) return;
   v1::RepairPages message;

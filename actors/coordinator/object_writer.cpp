@@ -202,7 +202,7 @@ static void send_to_node(self_pointer self, const core::send_page& wish,
             if (self->state.core->current(wish.attempt, wish.replica))
               send_to_node(self, wish, 2 * pause, answer);
           });
-        log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
+        log::debug("coordinator.replica_failed", {{"peer", node}, {"error", render(error)}});
         // The next writers ask for a ticket, so a full or dead node is sent no pages in vain.
         self->state.context->parts.frees->forget(node);
         answer(code_of(error));
@@ -299,7 +299,7 @@ static void perform(self_pointer self, const core::repair& wish) {
   auto& state = self->state;
   const auto& attempt = state.attempts.at(state.core->attempt());
   const auto& lagging = attempt.set.nodes[wish.replica];
-  log::info("coordinator.replica_left_behind", {{"node", lagging}, {"pages", wish.pages}});
+  log::debug("coordinator.replica_left_behind", {{"peer", lagging}, {"pages", wish.pages}});
   const auto node = state.context->parts.storage_at(lagging);
   // A node that cannot be told now asks its peers itself when it comes back (decision 19).
   if (!node || !state.context->up().contains(lagging)) return;

@@ -129,7 +129,7 @@ void perform(self_pointer self, const core::send_news& out) {
 
 void perform(self_pointer, const core::forget_subscriber& gone) {
   log::info("message_queue.subscriber_forgotten",
-            {{"node", gone.who.node}, {"service", gone.who.service}});
+            {{"peer", gone.who.node}, {"service", gone.who.service}});
 }
 
 // ---- news ----

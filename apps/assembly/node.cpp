@@ -41,7 +41,7 @@ joiner joiner_at(std::shared_ptr<join_desk> desk) {
       const auto comes = parse_node(about);
       if (!comes || comes->name != name || !at->add_node(*comes))
         log::warn("node.join_refused",
-                  {{"node", name}, {"reason", "it is known with other keys, or would hold data"}});
+                  {{"peer", name}, {"reason", "it is known with other keys, or would hold data"}});
     });
   };
 }

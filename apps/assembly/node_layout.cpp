@@ -75,7 +75,7 @@ void link_with(const node_context& of, const topology::node& peer) {
   if (peer.name == of.self.name) return;
   if (of.ports.learn) of.ports.learn(peer);
   of.links->add_peer(peer.name);
-  log::info("node.joined", {{"node", peer.name}, {"control", peer.control.text()}});
+  log::info("node.joined", {{"peer", peer.name}, {"control", peer.control.text()}});
 }
 
 void post_map(const node_context& of, const layout& map) {

@@ -6,6 +6,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <ctime>
@@ -64,7 +65,7 @@ void write(level severity, std::string_view event, fields values) {
   auto line =
       fmt::format(R"({{"time":"{}","level":"{}")", now_text(), names[static_cast<int>(severity)]);
   const auto lock = std::scoped_lock{guard};
-  if (!node_name.empty()) {
+  if (!node_name.empty() && !std::ranges::contains(values, "node", &field::first)) {
     line += R"(,"node":")";
     append_escaped(line, node_name);
     line += '"';

@@ -28,6 +28,16 @@ TEST_F(Log, WritesOneJsonLineWhateverBytesAFieldHolds) {
       << lines[0];
 }
 
+TEST_F(Log, NamesOneNodeInALine) {
+  log::set_node("n1");
+  log::info("test.plain");
+  log::info("test.about_a_child", {{"node", "n1-d2"}});
+  log::set_node("");
+  EXPECT_TRUE(lines.at(0).ends_with(R"("info","node":"n1","event":"test.plain"})")) << lines[0];
+  EXPECT_TRUE(lines.at(1).ends_with(R"("info","event":"test.about_a_child","node":"n1-d2"})"))
+      << lines[1];
+}
+
 TEST_F(Log, DropsWhatIsBelowItsLevel) {
   log::debug("test.quiet");
   EXPECT_TRUE(lines.empty());
