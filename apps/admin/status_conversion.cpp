@@ -47,6 +47,9 @@ notices::kind kind_in_release_22(std::string_view name) {
 }
 
 std::string why_it_does_not_count(const v1::ReplicaStatus& replica) {
+  if (!replica.learner())
+    return fmt::format("partition {} is catching up, {} of {} entries", replica.partition(),
+                       replica.applied(), replica.known_commit());
   if (replica.known_commit() == 0 && replica.leader().empty())
     return fmt::format(
         "partition {} has a new disk here and waits for its other replicas; if it never had a "
@@ -68,8 +71,9 @@ void add_troubles(const v1::NodeStatus& from, admin_api::NodeStatus& to) {
     for (const auto& name : from.trouble_names())
       to.add_trouble_kinds(to_string(kind_in_release_22(name)));
   for (const auto& replica : from.replicas()) {
+    const auto counts = !replica.learner() && replica.role() != "catching up";
     // What moves as it was told to is no trouble, and a damaged replica posts its own.
-    if (!replica.learner() || replica.coming() || replica.first_hash() > replica.last_hash() ||
+    if (counts || replica.coming() || replica.first_hash() > replica.last_hash() ||
         replica.role() == "damaged")
       continue;
     add_trouble(to, notices::kind::replica_behind, why_it_does_not_count(replica));

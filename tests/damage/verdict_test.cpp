@@ -94,6 +94,39 @@ TEST(Survival, ThreeNodesSurviveOneFailureAndThenNone) {
   EXPECT_THAT(weak.stop("n3").obstacles, IsEmpty());
 }
 
+TEST(Survival, ANodeDoesNotCountWhileItsSnapshotIsMadeAndFetched) {
+  knobs shape;
+  shape.topology = plain_cluster::text(3, 3, 3);
+  shape.checkpoint_bytes = 4U << 10U;
+  shape.tuning.laggard_bytes_max = 8U << 10U;
+  shape.tuning.snapshot_piece_bytes = 128;
+  virtual_cluster cluster(1, shape);
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  ASSERT_EQ(cluster.call("n1", "PUT", "/data").status, 200);
+  cluster.crash("n3");
+  for (auto number = 0; number < 200; ++number)
+    ASSERT_EQ(cluster.call("n1", "PUT", fmt::format("/data/{:0200}", number)).status, 200);
+  const auto applied_at = [&](const node_id& name) {
+    const auto status = cluster.status(name);
+    return status.replicas_size() == 2 ? status.replicas(1).applied() : 0;
+  };
+  const auto written = applied_at("n1");
+  cluster.start("n3");
+  cluster.time().run_for(2s);
+  auto looks = 0;
+  for (look behind(cluster); applied_at("n3") < written; behind = look(cluster)) {
+    ASSERT_LT(++looks, 120);
+    ASSERT_THAT(behind.kinds(), Contains(Key("replica_behind"))) << looks;
+    EXPECT_EQ(behind.view().survives.failures, 0U);
+    EXPECT_THAT(behind.stop("n2").obstacles, Contains(HasSubstr("partition 1 is catching up")));
+    cluster.time().run_for(1s);
+  }
+  EXPECT_GE(looks, 3);
+  cluster.time().run_for(5s);
+  EXPECT_EQ(look(cluster).view().health, verdict::ok) << look(cluster).view().reason;
+}
+
 TEST(Survival, TheWeakestClassCountsAndTheNumberIsTrue) {
   plain_cluster cluster(5, 5, 3);
   EXPECT_EQ(look(cluster).view().survives.failures, 2U);

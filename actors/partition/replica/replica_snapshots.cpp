@@ -8,6 +8,8 @@
 #include "runtime/observe/reached.hpp"
 #include "runtime/storage/buffered_store.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <bitset>
 #include <utility>
@@ -188,7 +190,7 @@ void replica_turns::follow_snapshots() {
   const auto making = copy_floor_ > 0 && copy_.empty();
   if (core_->wants_snapshot() && !making && now() >= copy_next_) make_copy();
   const auto sends_entries_after_copy = core_->leads() && copy_floor_ == 0 && catch_up_bytes_ > 0;
-  if (!is_snapshot_awaited() && !sends_entries_after_copy) pace_.lift(now());
+  if (!is_snapshot_awaited() && !sends_entries_after_copy) lift_pace();
 }
 
 void replica_turns::make_copy() try {
@@ -206,7 +208,7 @@ void replica_turns::make_copy() try {
 void replica_turns::on_copied(const state_copied& done) {
   if (!done.copy || core_->lacks_state()) {
     copy_floor_ = 0;
-    return pace_.lift(now());
+    return lift_pace();
   }
   copy_ = done.copy->identity;
   auto offer = std::make_shared<raft::snapshot>(*done.copy);
@@ -222,12 +224,16 @@ bool replica_turns::is_snapshot_awaited() const {
   return core_->wants_snapshot() || core_->snapshot_in_use();
 }
 
+static std::string notice_of_pace(partition_id id) {
+  return fmt::format("pace of partition {}", id);
+}
+
 // If the log was cut past the snapshot while it was made or fetched, the same would happen to each
 // later one. Slower writes do not help a follower that refuses a usable snapshot.
 void replica_turns::on_snapshot_over(raft::index_t index, bool is_refused) {
   if (!is_snapshot_awaited()) return;
   if (index + 1 >= core_->first_index()) {
-    if (is_refused) pace_.lift(now());
+    if (is_refused) lift_pace();
     return;
   }
   constexpr std::uint64_t seconds_for_laggard_bytes = 60;
@@ -236,6 +242,16 @@ void replica_turns::on_snapshot_over(raft::index_t index, bool is_refused) {
   DUNLIN_REACHED("partition.writes_slowed");
   log::warn("partition.writes_slowed",
             {{"partition", options_.id}, {"bytes_per_second", pace_.limit().value_or(0)}});
+  if (options_.board)
+    options_.board->post(notice_of_pace(options_.id), notices::kind::warning,
+                         fmt::format("partition {} slows its writes until a replica has caught "
+                                     "up: raise wal.bytes_max if this happens often",
+                                     options_.id));
+}
+
+void replica_turns::lift_pace() {
+  if (pace_.limit() && options_.board) options_.board->withdraw(notice_of_pace(options_.id));
+  pace_.lift(now());
 }
 
 // Deletions and the changes of the cluster's layout pass, as they do on a full disk.

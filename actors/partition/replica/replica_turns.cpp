@@ -86,6 +86,7 @@ void replica_turns::end(const caf::error& reason) {
   withdraw_term();
   if (leader_) self_->send(leader_, leadership_lost{});
   stop_announcing();
+  lift_pace();
   self_->quit(reason);
 }
 
@@ -122,9 +123,11 @@ void replica_turns::on_message(v1::RaftMessage&& incoming) {
   }
   if (decoded->rest) core_->let_rest(is_fit_to_rest());
   const auto ends_snapshot = decoded->kind == raft::message_kind::snapshot_reply;
+  const auto is_append = decoded->kind == raft::message_kind::append;
   const auto [index, is_refused] = std::pair(decoded->log_index, decoded->reject);
   core_->step(std::move(*decoded));
   if (ends_snapshot) on_snapshot_over(index, is_refused);
+  if (is_append) lag_.observe(now(), core_->commit(), core_->known_commit());
   turn();
   rest_if_agreed();
 }
@@ -277,6 +280,8 @@ v1::ReplicaStatus replica_turns::status() {
     case raft::role::candidate: now.set_role("candidate"); break;
   }
   const auto learner = !core_->is_member() || core_->lacks_state() || checkpointed_ < configured_;
+  if (core_->current_role() == raft::role::follower && lag_.is_behind(this->now(), core_->commit()))
+    now.set_role("catching up");
   if (learner && !core_->leads()) now.set_role("learner");
   if (installing_ || core_->wanted()) now.set_role("catching up");
   if (core_->lacks_state()) now.set_role("damaged");

@@ -6,6 +6,7 @@
 #include "actors/partition/leader/steady_watch.hpp"
 #include "actors/partition/replica/body_room.hpp"
 #include "actors/partition/replica/disk_watch.hpp"
+#include "actors/partition/replica/follower_lag.hpp"
 #include "actors/partition/replica/partition_replica.hpp"
 #include "actors/partition/replica/replica_lending.hpp"
 #include "actors/partition/replica/request_tally.hpp"
@@ -219,6 +220,7 @@ private:
   void make_copy();
   bool is_snapshot_awaited() const;
   void on_snapshot_over(raft::index_t index, bool is_refused);
+  void lift_pace();
   caf::error refusal_for_pace(const v1::Command& command);
   void fetch(const raft::ready& work);
   body_salvage::replayer log_replayer() const;
@@ -323,6 +325,7 @@ private:
   write_pace pace_;
   std::uint64_t state_bytes_ = 0;  // at the last checkpoint, since a damaged store tells nothing
   // As a follower.
+  follower_lag lag_;
   raft::snapshot_ptr fetching_;    // the keeper is at it; null: it is not
   bool installing_ = false;        // there is no machine
   std::uint64_t reset_token_ = 0;  // once stored the log knows of the installed state; 0: it does

@@ -116,6 +116,21 @@ TEST_F(ReplicaSnapshot, SaysThatItCatchesUpWhileItDoes) {
   EXPECT_TRUE(catches_up(away, 60s));
 }
 
+TEST_F(ReplicaSnapshot, AFollowerThatLacksEntriesForSecondsCatchesUpToo) {
+  const auto slow = world.leader() == "n1" ? "n2" : "n1";
+  put("k0");
+  world.advance(20s);
+  world.drop = [slow](const v1::RaftMessage& m) { return m.to() == slow && m.entries_size() > 0; };
+  put("k1");
+  world.advance(3s);
+  EXPECT_EQ(world.status(slow).role(), "follower");
+  world.advance(3s);
+  EXPECT_EQ(world.status(slow).role(), "catching up");
+  world.drop = [](const v1::RaftMessage&) { return false; };
+  world.advance(1s);
+  EXPECT_EQ(world.status(slow).role(), "follower");
+}
+
 TEST_F(ReplicaSnapshot, IsRefusedWhenABitOfItIsNotWhatWasSent) {
   const auto away = leave_one_behind();
   auto flips = 3;
@@ -242,9 +257,13 @@ TEST_F(SlowInstall, AFollowerThatLeavesAgainDoesNotSlowWrites) {
   const auto away = leave_one_behind();
   ASSERT_TRUE(begins_to_install(away));
   ASSERT_GT(write_for(world, 20s), 0);
+  const auto& board = *world.at(world.leader()).board;
+  EXPECT_THAT(board.all(notices::weight::warning),
+              testing::ElementsAre(testing::HasSubstr("slows its writes")));
   world.cut.insert(away);
   write_for(world, 5s);
   EXPECT_EQ(write_for(world, 5s), 0);
+  EXPECT_THAT(board.all(notices::weight::warning), testing::IsEmpty());
 }
 
 TEST_F(SlowInstall, WhoIsElectedMeanwhileServesWhenItHasTheState) {
