@@ -15,6 +15,8 @@ using moment_step = v1::MomentCommand;
 
 /// Longer than the moment of a backup that was killed lasts.
 constexpr std::int64_t beginning_ms_max = 150'000;
+/// The split of a large partition takes minutes, and another may follow it.
+constexpr std::int64_t split_ms_max = 3'600'000;
 constexpr std::int64_t renewal_ms = 15'000;
 constexpr int endings_max = 1000, confirmations_max = 6;
 
@@ -60,11 +62,14 @@ v1::History read_history(surroundings& in) {
 }
 
 moment::moment(surroundings& in, std::int64_t back_to_ms) : in_{in}, back_to_ms_{back_to_ms} {
-  const auto give_up_ms = in.now_ms() + beginning_ms_max;
+  const auto latest_ms = in.now_ms() + split_ms_max;
+  auto give_up_ms = in.now_ms() + beginning_ms_max;
   for (std::string told;; in.pause(std::chrono::seconds(1))) {
     in.heed();
     const auto why = try_to_begin();
     if (why.empty()) return;
+    if (why == awaited(status::PRECONDITION_FAILED))
+      give_up_ms = std::min(latest_ms, in.now_ms() + beginning_ms_max);
     if (in.now_ms() > give_up_ms) throw std::runtime_error{"the backup cannot begin: " + why};
     if (std::exchange(told, why) != why) in.tell("waiting: " + why);
   }

@@ -160,6 +160,9 @@ void virtual_surroundings::heed() {
   if (cluster_.time().now() > end_) throw std::runtime_error{"broken off"};
 }
 
+/// The restore of a pinned bucket begins two, and each may copy one row at a time.
+constexpr auto time_for_splits = 2400s;
+
 backup_workload::backup_workload(virtual_cluster& cluster, std::vector<std::string> restored)
     : virtual_surroundings{cluster},
       to_restore_{std::move(restored)},
@@ -302,7 +305,7 @@ void backup_workload::take_past() try {
 
 // Or no garbage would go.
 void backup_workload::end_history() {
-  allow(400s);
+  allow(400s + time_for_splits);
   take_past();
   backup::moment{*this}.keep_history(0s);
 }
@@ -380,7 +383,7 @@ void backup_workload::compare_with_moment(const backup::archive& in, const v1::S
 
 void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
   const auto name = bucket.record().name() + "-again";
-  allow(600s);
+  allow(600s + time_for_splits);
   const auto copy = backup::take_backup(*this, archive_, {name});
   auto was = versions_of(archive_, bucket), is = versions_of(archive_, copy.saved.buckets(0));
   unseal_keys(cluster().sealing_keys(), was);
