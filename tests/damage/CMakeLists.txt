@@ -1,1 +1,1 @@
-dunlin_test(test_damage NODE SOURCES freeing_test.cpp metadata_test.cpp redundancy_test.cpp restore_test.cpp scrub_test.cpp slow_disks_test.cpp stores_test.cpp verdict_test.cpp LINK dunlin::trials dunlin::admin)
+dunlin_test(test_damage NODE SOURCES freeing_test.cpp metadata_test.cpp redundancy_test.cpp backup_start_test.cpp restore_test.cpp scrub_test.cpp slow_disks_test.cpp stores_test.cpp verdict_test.cpp LINK dunlin::trials dunlin::admin)

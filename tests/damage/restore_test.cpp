@@ -8,7 +8,6 @@
 #include "runtime/crypto/random.hpp"
 #include "runtime/nfs/acls.hpp"
 #include "tests/classes/fixture.hpp"
-#include "tests/cluster/topologies.hpp"
 #include "tests/regions/sites.hpp"
 #include "tests/trials/backup_workload.hpp"
 
@@ -107,32 +106,6 @@ protected:
   test_world world{{.racks = "123"}};
   backup_desk desk{world.cluster};
 };
-
-TEST(Backup, WaitsForASplitThatTakesMinutes) {
-  using namespace std::chrono_literals;
-  knobs shape;
-  shape.topology = three_nodes + "\n[metadata]\npartitions = 1\n";
-  shape.wal_segment_bytes = 4U << 10U;  // so a split copies one of these rows at a time
-  virtual_cluster cluster(1, shape);
-  cluster.start_all();
-  ASSERT_TRUE(cluster.wait_until_ready(30s));
-  ASSERT_EQ(cluster.call("n1", "PUT", "/data").status, 200);
-  for (auto number = 0; number < 300; ++number)
-    ASSERT_EQ(cluster.call("n1", "PUT", fmt::format("/data/z{:0400}", number)).status, 200);
-  backup_desk desk(cluster);
-  cluster.network().set_faults({.delay_min = 80ms, .delay_max = 80ms});
-  v1::LayoutOrder split;
-  split.set_action(v1::LayoutOrder::SPLIT);
-  split.set_bucket("data");
-  split.set_key("z");
-  ASSERT_EQ(cluster.order("n1", split).refusal(), "");
-  cluster.time().run_for(10s);
-  const auto began = cluster.time().now();
-  const backup::moment held(desk.porters);
-  EXPECT_GT(cluster.time().now() - began, 3min);
-  EXPECT_EQ(held.partitions_of(desk.bucket("data").id()).size(), 2U);
-  EXPECT_THAT(desk.porters.told(), Contains("waiting: a partition is being split or merged"));
-}
 
 TEST_F(LostObjects, AVersionGetsItsBytesBackAndKeepsAllElse) {
   keep_versions();
